@@ -43,6 +43,11 @@ impl ComparedSystem {
         self.registry.deployment().has_programs()
     }
 
+    /// Returns the system with its parameters applied, at its default size.
+    pub(crate) fn variant(&self) -> Option<Variant> {
+        self.registry.variant(self.system.name, None).ok()
+    }
+
     /// Returns whether the system is one of netsplit's simulated examples, whose timeouts and caches are known.
     pub(crate) fn is_example(&self) -> bool {
         let name = SystemName::parse(self.system.name).base;
@@ -91,7 +96,7 @@ impl ComparedSystem {
 
     /// Returns whether the system can have a leader whose region differs from run to run.
     pub(crate) fn can_lead_anywhere(&self) -> bool {
-        let Ok(variant) = self.registry.variant(self.system.name, None) else { return false };
+        let Some(variant) = self.variant() else { return false };
         let design = self.registry.design(SystemName::parse(self.system.name).base);
         let has_initial_leader = design.is_some_and(|design| design.has_initial_leader);
         self.is_real() || self.system.leads && variant.region().is_none() && !has_initial_leader
@@ -111,7 +116,7 @@ impl ComparedSystem {
 
     /// Returns whether the system's name has parameters.
     pub fn has_parameters(&self) -> bool {
-        self.registry.variant(self.system.name, None).is_ok_and(|variant| !variant.parameters.is_empty())
+        self.variant().is_some_and(|variant| !variant.parameters.is_empty())
     }
 
     /// Returns whether the system can run the workload with this name.

@@ -71,7 +71,7 @@ impl Regions {
     }
 
     /// Returns the longest time that a message can take.
-    pub(crate) fn slowest_ms(&self) -> u64 {
+    fn slowest_ms(&self) -> u64 {
         let pairs = (0..self.list.len()).flat_map(|a| (0..=a).map(move |b| (a, b)));
         pairs.flat_map(|(a, b)| self.latencies_ms(a, b)).max().unwrap_or_default()
     }
@@ -159,7 +159,7 @@ impl Placement {
         self.hosts().find(|(name, _)| name == host).map(|(_, region)| *region)
     }
 
-    pub(crate) fn hosts_in(&self, region: usize) -> Vec<String> {
+    fn hosts_in(&self, region: usize) -> Vec<String> {
         self.hosts().filter(|(_, site)| *site == region).map(|(host, _)| host.clone()).collect()
     }
 

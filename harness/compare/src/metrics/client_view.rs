@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_checker::{Actor, History, Kind};
+use netsplit_checker::{Actor, History, Kind, Operation};
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;
 
@@ -59,12 +59,9 @@ fn as_seen_by_clients(completed_run: &CompletedRun<'_>, fault: Option<&RegionFau
     let mut rng = labeled_rng(case.seed, "distant clients");
     let mut events = history.events.clone();
     let mut idle_since: BTreeMap<u64, Duration> = BTreeMap::new();
-    let mut last_process = events
-        .iter()
-        .filter_map(|event| if let Actor::Process(id) = event.process { Some(id) } else { None })
-        .max()
-        .unwrap_or_default();
-    for operation in history.operations().unwrap_or_default() {
+    let operations = history.operations().unwrap_or_default();
+    let mut last_process = operations.iter().map(Operation::process).max().unwrap_or_default();
+    for operation in operations {
         let (invocation, process) = (operation.invocation, operation.process());
         let client_region = main_phase.contains(&invocation.time).then(|| clients.of(process).region);
         let node_region = invocation.node.as_deref().and_then(|node| placement.region_of(node));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 
 use super::{group_by_key, is_acknowledged, is_write};
 use crate::statistics::{Estimate, to_ms};
@@ -23,7 +23,7 @@ pub(crate) fn measure(operations: &[Operation<'_>], healed_at: Duration, node_co
 fn measure_key(operations: &[Operation<'_>], healed_at: Duration, node_count: usize) -> Option<Estimate> {
     let mut reads_by_node: BTreeMap<Option<&str>, Vec<(f64, &Value)>> = BTreeMap::new();
     for read in operations.iter().filter(|operation| operation.f() == "read") {
-        if let (Some(delay), Outcome::Ok(value)) = (read.invocation.time.checked_sub(healed_at), read.outcome()) {
+        if let Some((delay, value)) = read.invocation.time.checked_sub(healed_at).zip(read.response()) {
             reads_by_node.entry(read.invocation.node.as_deref()).or_default().push((to_ms(delay), value));
         }
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_checker::facts::{Facts, Schema};
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_workloads::Op;
 
@@ -33,7 +33,7 @@ impl Loss {
 
 /// Returns whether a request got the response “not found” for a link that exists since the `setup`.
 pub(super) fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> bool {
-    request.outcome() == Outcome::Ok(&Value::Nil) && setup.iter().any(|op| op.key_value() == request.invocation.key)
+    request.response() == Some(&Value::Nil) && setup.iter().any(|op| op.key_value() == request.invocation.key)
 }
 
 impl CompletedRun<'_> {

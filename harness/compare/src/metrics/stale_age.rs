@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 
 use super::freshness::Freshness;
 use super::{CompletedRun, group_by_key, is_acknowledged, is_write, served_at};
@@ -33,12 +33,12 @@ fn oldest_stale_read(operations: &[Operation<'_>], freshness: &Freshness) -> Dur
         let writes = || operations.iter().filter(|operation| operation.f() != "read");
 
         for read in operations.iter().filter(|read| read.f() == "read" && freshness.is_anomaly(read)) {
-            let source = writes().find(|write| read.outcome() == Outcome::Ok(&write.invocation.value));
+            let source = writes().find(|write| read.response() == Some(&write.invocation.value));
             let written_at = source.and_then(|write| write.completed_at);
             let newer_writes = writes().filter(|write| Some(write.invoked_at) > written_at);
 
             let known_at = |write: &Operation<'_>| {
-                let readers = operations.iter().filter(|read| read.outcome() == Outcome::Ok(&write.invocation.value));
+                let readers = operations.iter().filter(|read| read.response() == Some(&write.invocation.value));
                 if is_acknowledged(write) { served_at(write) } else { readers.filter_map(served_at).min() }
             };
             let outdated_at = newer_writes.filter_map(known_at).min().unwrap_or(Duration::MAX);

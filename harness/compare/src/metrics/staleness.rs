@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_campaign::statistics::wilson_interval;
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 
 use super::{group_by_key, is_acknowledged, is_write};
 use crate::statistics::{Estimate, Ratio, fraction, to_f64, to_ms};
@@ -34,7 +34,7 @@ pub(crate) fn aged_reads(operations: &[Operation<'_>], final_reads_from: Duratio
     for operations in group_by_key(operations) {
         let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| is_write(operation)).collect();
         for read in operations.iter().filter(|read| read.f() == "read" && read.invocation.time < final_reads_from) {
-            let Outcome::Ok(value) = read.outcome() else { continue };
+            let Some(value) = read.response() else { continue };
             let precedes =
                 |write: &&Operation<'_>| is_acknowledged(write) && write.completed_at < Some(read.invoked_at);
             let Some(latest) = writes.iter().rposition(precedes) else { continue };
@@ -105,8 +105,8 @@ impl Curve {
     /// Estimates the age from which 99% of the reads are fresh, assuming that reads only get fresher with time.
     pub(crate) fn fresh_after(&self) -> Option<Estimate> {
         let (oldest, _) = self.0.last()?;
-        let first_fresh = self.first_fresh_index();
-        let (early, late) = self.0.split_at(first_fresh);
+        let first_fresh = self.fit().into_iter().find(|(_, reads)| fraction(*reads) <= Some(STALE_LIMIT));
+        let (early, late) = self.0.split_at(first_fresh.map_or(self.0.len(), |(start, _)| start));
         // The share at an age is at most the mean share of younger reads, and at least that of older reads.
         let high = find_pooled(late.iter(), |reads| {
             wilson_interval(reads.hits, reads.all).is_some_and(|(_, high)| high <= STALE_LIMIT)
@@ -126,12 +126,6 @@ impl Curve {
     pub(crate) fn fitted_steps(&self) -> Vec<(Duration, f64)> {
         let to_step = |(start, reads): (usize, Ratio)| Some((self.0[start].0, fraction(reads)?));
         self.fit().into_iter().filter_map(to_step).collect()
-    }
-
-    /// Returns the index from which the fitted curve is within the limit.
-    fn first_fresh_index(&self) -> usize {
-        let first_fresh = self.fit().into_iter().find(|(_, reads)| fraction(*reads) <= Some(STALE_LIMIT));
-        first_fresh.map_or(self.0.len(), |(start, _)| start)
     }
 
     /// Fits a falling curve by pooling adjacent violators. Returns the first index and the reads of each pool.

@@ -12,8 +12,7 @@ use super::notes::describe_nemesis;
 use crate::inputs::{Settings, Situation};
 use crate::metrics::observation::Observation;
 use crate::metrics::timeline::{Request, Timeline};
-use crate::report::format_count;
-use crate::report::formatting::{format_duration, format_list};
+use crate::report::formatting::{format_count, format_duration, format_list};
 use crate::statistics::to_ms;
 use crate::table::Profile;
 use crate::table::figures::READS_SERVED;
@@ -27,26 +26,33 @@ const HEIGHT: f64 = 112.0;
 /// The maximum number of marks in a plot. The requests of a longer run are sampled.
 const MAX_MARKS: usize = 1000;
 
-/// The CSS class, the meaning and the SVG path of each outcome's mark. The shapes differ, so color is not needed.
-const MARKS: [(Kind, &str, &str, &str); 3] = [
-    (Kind::Ok, "ok", "succeeded", "h0"),
-    (Kind::Fail, "fail", "failed", "m-2.5 -2.5l5 5m0 -5l-5 5"),
-    (Kind::Info, "info", "outcome unknown", "m0 -3l3 5.5h-6z"),
-];
+/// Selects the requests that get a mark.
+type Selector = fn(&Request) -> bool;
 
-/// The same for a successful read that is stale, and for an acknowledged write that is lost.
-const ANOMALY_MARKS: [(bool, &str, &str, &str); 2] = [
-    (true, "stale-read", "stale read", "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0 -7 0"),
-    (false, "lost-write", "lost write", "m0 -4.5l4.5 4.5l-4.5 4.5l-4.5 -4.5z"),
+/// The requests, the CSS class, the meaning and the SVG path of each mark. The shapes differ, so color is not needed.
+const MARKS: [(Selector, &str, &str, &str); 5] = [
+    (|request| request.outcome == Kind::Ok, "ok", "succeeded", "h0"),
+    (|request| request.outcome == Kind::Fail, "fail", "failed", "m-2.5 -2.5l5 5m0 -5l-5 5"),
+    (|request| request.outcome == Kind::Info, "info", "outcome unknown", "m0 -3l3 5.5h-6z"),
+    (
+        |request| request.is_anomaly && request.is_read,
+        "stale-read",
+        "stale read",
+        "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0 -7 0",
+    ),
+    (
+        |request| request.is_anomaly && !request.is_read,
+        "lost-write",
+        "lost write",
+        "m0 -4.5l4.5 4.5l-4.5 4.5l-4.5 -4.5z",
+    ),
 ];
 
 /// Renders one group of plots for each scenario.
 pub(super) fn render_charts(profiles: &[Profile], settings: &Settings) -> Markup {
     html! {
         p.legend {
-            @let outcomes = MARKS.map(|(_, class, meaning, shape)| (class, meaning, shape));
-            @let anomalies = ANOMALY_MARKS.map(|(_, class, meaning, shape)| (class, meaning, shape));
-            @for (class, meaning, shape) in outcomes.into_iter().chain(anomalies) {
+            @for (_, class, meaning, shape) in MARKS {
                 span { svg viewBox="0 0 10 10" aria-hidden="true" { path class={ "mark " (class) } d={ "M5 5" (shape) } {} } (meaning) }
             }
             span { svg viewBox="0 0 10 10" aria-hidden="true" { rect.band width="10" height="10" {} } "fault" }
@@ -132,7 +138,7 @@ fn render_plot(
     };
     let y = |latency: Duration| (TOP + HEIGHT * (1.0 - to_ms(latency).max(1.0).log10() / max_exponent)).round();
     let stride = requests.len().div_ceil(MAX_MARKS).max(1);
-    let path_of = |is_selected: &dyn Fn(&Request) -> bool, shape: &str| {
+    let path_of = |is_selected: Selector, shape: &str| {
         let mut path = String::new();
         let shown_requests =
             requests.iter().enumerate().filter(|(index, request)| index % stride == 0 || request.is_anomaly);
@@ -170,11 +176,8 @@ fn render_plot(
                 @for elapsed in (0..=5).map(|step| length * step / 5) {
                     text.tick x=(x(main_phase.start + elapsed)) y=(TOP + HEIGHT + 16.0) text-anchor="middle" { (format!("{:.1} s", elapsed.as_secs_f64())) }
                 }
-                @for (outcome, class, _, shape) in MARKS {
-                    path class={ "mark " (class) } d=(path_of(&|request| request.outcome == outcome, shape)) {}
-                }
-                @for (is_read, class, _, shape) in ANOMALY_MARKS {
-                    path class={ "mark " (class) } d=(path_of(&|request| request.is_anomaly && request.is_read == is_read, shape)) {}
+                @for (is_selected, class, _, shape) in MARKS {
+                    path class={ "mark " (class) } d=(path_of(is_selected, shape)) {}
                 }
             }
         }

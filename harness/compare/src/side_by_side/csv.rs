@@ -132,7 +132,7 @@ fn add_details(record: &mut Record, profile: &Profile) {
     record.put("downtime_runs", profile.runs_in(Situation::NodeLoss).list.len());
     record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(downtime_ms));
     let kinds: [(&str, Kinds); 4] = [
-        ("read", |kind| kind == RequestKind::Read),
+        ("read", RequestKind::is_read),
         ("click", |kind| kind == RequestKind::Click),
         ("write", |kind| kind == RequestKind::Write),
         ("other", |kind| kind == RequestKind::Other),

@@ -16,7 +16,7 @@ pub(super) fn render(cards: &[Scorecard]) -> Markup {
         if names.is_empty() { vec![None] } else { (0..names.len()).map(Some).collect() };
     regions.retain(|region| cards.iter().any(|card| !latencies(card, *region).is_empty()));
     let all_latencies = regions.iter().flat_map(|region| cards.iter().flat_map(|card| latencies(card, *region)));
-    let max_ms = all_latencies.flat_map(|bar| [bar.p50, bar.p99]).filter(|ms| ms.is_finite()).fold(1.0, f64::max);
+    let max_ms = all_latencies.flat_map(|(_, p50, p99)| [p50, p99]).filter(|ms| ms.is_finite()).fold(1.0, f64::max);
     let width = |ms: f64| format!("width:{:.1}%", 100.0 * (ms / max_ms).min(1.0));
     html! {
         @if !regions.is_empty() {
@@ -29,7 +29,7 @@ pub(super) fn render(cards: &[Scorecard]) -> Markup {
                     @for card in cards {
                         @let bars = latencies(card, region);
                         @if !bars.is_empty() { div.name { (card.label) } }
-                        @for Bar { name, p50, p99 } in bars {
+                        @for (name, p50, p99) in bars {
                             div.bar {
                                 span { (name) }
                                 span class={ "track " (name) } {
@@ -45,15 +45,10 @@ pub(super) fn render(cards: &[Scorecard]) -> Markup {
     }
 }
 
-struct Bar {
-    name: &'static str,
-    p50: f64,
-    p99: f64,
-}
-
-fn latencies(card: &Scorecard, region: Option<usize>) -> Vec<Bar> {
+/// Returns the name, the median and the 99th percentile of each of the [`KINDS`] that was measured.
+fn latencies(card: &Scorecard, region: Option<usize>) -> Vec<(&'static str, f64, f64)> {
     let to_bar = |(name, p50, p99): (_, Figure, Figure)| {
-        Some(Bar { name, p50: card.estimate(&p50, region)?.value, p99: card.estimate(&p99, region)?.value })
+        Some((name, card.estimate(&p50, region)?.value, card.estimate(&p99, region)?.value))
     };
     KINDS.into_iter().filter_map(to_bar).collect()
 }

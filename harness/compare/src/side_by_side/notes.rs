@@ -132,17 +132,18 @@ fn describe_bug(profile: &Profile) -> Option<String> {
 
 /// Says where the host is that decides the latency of a design in each region.
 fn describe_placement(profile: &Profile) -> Option<String> {
-    let Profile { compared_system: ComparedSystem { label, system, registry }, placement, .. } = profile;
-    if placement.regions.list.len() < 2 || registry.variant(system.name, None).ok()?.region().is_some() {
+    let Profile { compared_system, placement, .. } = profile;
+    let ComparedSystem { label, system, .. } = compared_system;
+    if placement.regions.list.len() < 2 || compared_system.variant()?.region().is_some() {
         return None;
     }
-    let can_move = profile.compared_system.has_parameter(REGION.name);
+    let can_move = compared_system.has_parameter(REGION.name);
     let advice = if can_move { " The parameter `region` chooses the location." } else { "" };
     let name = |region: usize| &placement.regions.list[region].name;
     if let Some(region) = placement.region_of(REDIS_HOST).filter(|_| system.redis.is_some()) {
         return Some(format!("{label}: Redis is in {}.{advice}", name(region)));
     }
-    if profile.compared_system.can_lead_anywhere() {
+    if compared_system.can_lead_anywhere() {
         return Some(format!(
             "{label}: the latency and the RTO of each region depend on the region of {} leader, which can differ from run \
              to run.{advice}",
@@ -153,8 +154,9 @@ fn describe_placement(profile: &Profile) -> Option<String> {
 }
 
 fn describe_cold_cache(profile: &Profile) -> Option<String> {
-    let ComparedSystem { label, system, registry } = &profile.compared_system;
-    let lifetime = registry.variant(system.name, None).ok().filter(|_| system.redis.is_some())?.convergence_time;
+    let label = profile.label();
+    let lifetime =
+        profile.compared_system.variant().filter(|_| profile.compared_system.system.redis.is_some())?.convergence_time;
     let main_phase = &profile.healthy_runs().next()?.timeline.main_phase;
     (5 * lifetime > main_phase.end.saturating_sub(main_phase.start)).then(|| {
         format!("{label}: the runs are too short to fill a cache with this lifetime, so its reads seem slower and less available than they are.")

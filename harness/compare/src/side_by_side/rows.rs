@@ -52,7 +52,7 @@ const ROWS: &[Row] = &[
         TableCell::availability(profile.side(false, |_| true).ends())
     }),
     ("Read latency", "The p50 and the p99 of the plain reads without faults.", |profile| {
-        latency(profile, |kind| kind == RequestKind::Read)
+        latency(profile, RequestKind::is_read)
     }),
     ("Read + click latency", "The same for a read that also counts a click.", |profile| {
         if profile.lacks(Offer::Count) {

@@ -115,14 +115,9 @@ impl Summary {
 
     /// Returns the table with one column per system.
     pub fn table_by_metric(&self) -> Table {
-        let make_row = |(index, (metric, _)): (usize, &(String, &str))| {
-            let cells = self.systems.iter().map(|(_, entries)| entries[index].text.clone());
-            std::iter::once(metric.clone()).chain(cells).collect()
-        };
-        Table {
-            head: std::iter::once(String::new()).chain(self.systems.iter().map(|(name, _)| name.clone())).collect(),
-            rows: self.metrics.iter().enumerate().map(make_row).collect(),
-        }
+        let Table { head, rows } = self.table_by_system("");
+        let column = |index: usize| std::iter::once(&head).chain(&rows).map(|row| row[index].clone()).collect();
+        Table { head: column(0), rows: (1..head.len()).map(column).collect() }
     }
 
     /// Returns the table with one row per system. `heading` names the first column.

@@ -136,8 +136,8 @@ impl Baseline {
 
     pub(super) fn from_table(table: &Table) -> Option<Baseline> {
         let to_figure = |row: Row<'_>| {
-            let [value, low, high] = ["value", "low", "high"]
-                .map(|column| row.text(column).parse().ok().filter(|number: &f64| !number.is_nan()));
+            let [value, low, high] =
+                ["value", "low", "high"].map(|column| row.number(column).filter(|number| !number.is_nan()));
             Some((
                 ["system", "region", "metric"].map(|column| row.text(column).to_owned()),
                 Estimate::new(value?, low?, high?),

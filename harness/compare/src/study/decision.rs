@@ -56,11 +56,6 @@ impl Decision {
         self.findings.iter().filter(|finding| finding.status == Status::Missed)
     }
 
-    /// Returns the missed requirement, if there is exactly one.
-    pub(super) fn only_miss(&self) -> Option<&Finding> {
-        self.misses().next().filter(|_| self.misses().count() == 1)
-    }
-
     /// Returns whether the design could qualify with more seeds, without relying on an anomaly merely not occurring.
     pub(super) fn is_promising(&self) -> bool {
         self.status <= Status::TooClose && !self.results.iter().any(|result| result.is_unproven)

@@ -38,7 +38,7 @@ pub(super) fn read_regions(
         one_way_ms: vec![vec![None; list.len()]; list.len()],
         local_ms: 1,
         rounding: Duration::ZERO,
-        jitter: None,
+        jitter: Jitter::Relative(0.0),
     };
     for entry in round_trip.map(|table| table.table("{ local = \"2ms\" }")).transpose()?.unwrap_or_default() {
         network.add(&entry, &list)?;
@@ -56,13 +56,7 @@ pub(super) fn read_regions(
     let one_way_ms: Vec<Vec<u64>> = (0..list.len()).map(row).collect::<Result<_, _>>()?;
     let failover_delay =
         failover_delay.map(|delay| delay.duration(MAX_FAILOVER_DELAY)).transpose()?.unwrap_or_default();
-    Ok(Some(Regions {
-        list,
-        one_way_ms,
-        rounding: network.rounding,
-        jitter: network.jitter.unwrap_or(Jitter::Relative(0.0)),
-        failover_delay,
-    }))
+    Ok(Some(Regions { list, one_way_ms, rounding: network.rounding, jitter: network.jitter, failover_delay }))
 }
 
 fn read_list(table: &Entry<'_>) -> Result<Vec<Region>, Mistake> {
@@ -104,14 +98,14 @@ struct Network {
     one_way_ms: Vec<Vec<Option<u64>>>,
     local_ms: u64,
     rounding: Duration,
-    jitter: Option<Jitter>,
+    jitter: Jitter,
 }
 
 impl Network {
     fn add(&mut self, entry: &Entry<'_>, regions: &[Region]) -> Result<(), Mistake> {
         match entry.key {
             LOCAL => self.local_ms = self.read_one_way_ms(entry)?,
-            JITTER => self.jitter = Some(read_jitter(entry)?),
+            JITTER => self.jitter = read_jitter(entry)?,
             _ => {
                 let a = find_region(entry, regions)?;
                 for destination in

@@ -89,7 +89,7 @@ impl Finding {
 
 pub(super) fn evaluate_aliases(card: &Scorecard) -> Option<Finding> {
     if card.missing_features.contains(&Offer::Claim) {
-        return Some(Finding::new(Status::Missed, terms::duplicate_aliases(card).text));
+        return Some(Finding::missed(terms::duplicate_aliases(card).text));
     }
     card.value(&DUPLICATE_ALIASES)?;
 
@@ -161,7 +161,7 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
         return Some(Finding::met_unless(value <= 0.0, terms::stale_reads(card).text));
     }
     if *figure == MISSED_OWN_WRITES && is_met && value <= 0.0 && card.misses_own_writes {
-        return Some(Finding::new(Status::Missed, "with jitter or faults"));
+        return Some(Finding::missed("with jitter or faults"));
     }
     if figure.scope == Scope::Clients {
         finding = with_latency_assumptions(finding, card, figure, estimate.value - value);
@@ -221,7 +221,7 @@ fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<Finding> {
     // The lasting loss of hosts counts only if the study requires a design to survive it.
     let is_lost = card.lost_writes.causes.iter().any(|cause| ![Cause::HostLoss, Cause::RegionLoss].contains(cause));
     if limit.value <= 0.0 && is_lost {
-        return Some(Finding::new(Status::Missed, terms::lost_writes(card).text));
+        return Some(Finding::missed(terms::lost_writes(card).text));
     }
 
     let estimate = card.estimate(&LOST_WRITES, None)?;
@@ -247,19 +247,19 @@ pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<
             return Some(observed("eventual in these runs"));
         }
         Guarantee::Holds { name, excluded_faults, needs_clocks } if excluded_faults.is_empty() => (name, *needs_clocks),
-        _ => return Some(Finding::met_unless(true, text)),
+        _ => return Some(Finding::missed(text)),
     };
     let (_, level) = LEVELS.iter().find(|(level_name, _)| level_name == name)?;
     // Neither of causal and timeline consistency implies the other.
     let is_implied =
         *level == required || required == Level::Eventual || *level <= Level::Sequential && *level < required;
     if !is_implied {
-        return Some(Finding::met_unless(true, name));
+        return Some(Finding::missed(name));
     }
     // No real clocks are close enough to order two updates that follow each other.
     let fails_with_skew = card.lost_writes.has(Cause::ClockSkew) || card.stale_reads.has(Cause::ClockSkew);
     if needs_clocks && fails_with_skew && required != Level::Eventual {
-        return Some(Finding::met_unless(true, format!("only {}", terms::IF_CLOCKS_AGREE)));
+        return Some(Finding::missed(format!("only {}", terms::IF_CLOCKS_AGREE)));
     }
     let assumption = needs_clocks.then(|| Assumption::Condition(terms::IF_CLOCKS_AGREE.to_owned()));
     let open_sources = Vec::from_iter((card.is_real || !card.is_linearizable()).then_some(Source::Faults));

@@ -20,7 +20,7 @@ pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Lim
     let promises_no_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && finding.status == Status::Met;
 
     Some(match promises_no_loss {
-        true if card.lost_writes.has(Cause::Race) => Finding::new(Status::Missed, "if requests race"),
+        true if card.lost_writes.has(Cause::Race) => Finding::missed("if requests race"),
         true if card.lost_writes.has(Cause::ClockSkew) => finding.with_condition(terms::IF_CLOCKS_AGREE),
         _ => finding,
     })
@@ -40,14 +40,14 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
     if let Some((sightings, text)) = sightings.filter(|_| value <= 0.0)
         && sightings.occurs_with(Cause::of_situation(situation))
     {
-        return Some(Finding::new(Status::Missed, text));
+        return Some(Finding::missed(text));
     }
 
     let estimate = row.estimate(figure, region)?;
     // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
     let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
     if is_unbounded && *situation == Situation::Partition && [RPO, STALE_AGE].contains(figure) {
-        return Some(Finding::new(Status::Missed, "unbounded"));
+        return Some(Finding::missed("unbounded"));
     }
 
     let mut finding = compare_with_limit(figure, estimate, value);
@@ -77,7 +77,7 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Si
     let forbids_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
     if let Some(region) = terms::regions_with_data_loss(card).filter(|_| forbids_loss && finding.status == Status::Met)
     {
-        return Some(Finding::new(Status::Missed, format!("if {region} fails")));
+        return Some(Finding::missed(format!("if {region} fails")));
     }
 
     let mut highest = card.estimate(limit.figure, limit.region).map(|estimate| estimate.value);
@@ -161,7 +161,7 @@ pub(super) fn evaluate_isolation(card: &Scorecard) -> Option<Finding> {
     };
     let (region, share) = (0..card.regions.len()).filter_map(share_of).min_by(|a, b| a.1.total_cmp(&b.1))?;
     Some(if share < AVAILABLE_SHARE {
-        Finding::new(Status::Missed, format!("others need {}", card.regions[region]))
+        Finding::missed(format!("others need {}", card.regions[region]))
     } else {
         Finding::new(Status::Met, "others are served")
     })

@@ -72,6 +72,10 @@ impl Finding {
         }
     }
 
+    pub(super) fn missed(evidence: impl Into<String>) -> Finding {
+        Finding::new(Status::Missed, evidence)
+    }
+
     pub(super) fn met_unless(is_missed: bool, evidence: impl Into<String>) -> Finding {
         Finding::new(if is_missed { Status::Missed } else { Status::Met }, evidence)
     }

@@ -20,11 +20,6 @@ impl Candidate<'_> {
         self.decision.findings.iter().all(|finding| !finding.open_sources.is_empty())
     }
 
-    fn relies_on(&self, assumption: &Assumption, is_met: bool) -> bool {
-        let mut results = self.decision.results.iter();
-        results.any(|result| result.assumption.as_ref() == Some(assumption) && (result.status == Status::Met) == is_met)
-    }
-
     /// Returns whether every requirement that the design does not meet depends on `assumption`.
     fn fails_only_by(&self, assumption: &Assumption) -> bool {
         let findings = &self.decision.findings;
@@ -72,7 +67,8 @@ pub fn recommend(cards: &[Scorecard], decisions: &[Decision]) -> Vec<String> {
     for (designs, sentence) in advice.iter().filter(|(designs, _)| !designs.is_empty()) {
         paragraphs.push(sentence.replace("{}", &list(designs)));
     }
-    if qualified.iter().any(|candidate| candidate.relies_on(&Assumption::FailoverDelay, true)) {
+    let mut results = qualified.iter().flat_map(|candidate| &candidate.decision.results);
+    if results.any(|result| result.assumption == Some(Assumption::FailoverDelay)) {
         paragraphs.push("Clients leave a failed node at once here. Set `failover_delay` if yours do not.".to_owned());
     }
     paragraphs

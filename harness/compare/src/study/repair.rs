@@ -34,7 +34,7 @@ pub fn find_repair(
     let cards: Vec<Scorecard> = profiles.iter().map(Scorecard::new).collect();
     let candidates = rank(&cards, decisions).into_iter();
     let near_misses: Vec<usize> =
-        candidates.filter(|design| design.decision.only_miss().is_some()).map(|design| design.index).collect();
+        candidates.filter(|design| design.decision.misses().count() == 1).map(|design| design.index).collect();
 
     let silent_jobs = Jobs { progress: &|_, _| (), ..*jobs };
     let mut tried_names: Vec<&str> = profiles.iter().map(|profile| profile.compared_system.system.name).collect();

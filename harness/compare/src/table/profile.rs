@@ -92,7 +92,7 @@ impl Profile {
 
     /// Returns the anomalies of the runs that test the guarantee.
     pub(crate) fn all_anomalies(&self) -> impl Iterator<Item = &Anomaly> {
-        self.observations.iter().filter(|run| run.verdict.is_some()).flat_map(|run| &run.anomalies)
+        self.checked_runs().flat_map(|run| &run.anomalies)
     }
 
     /// Returns the weakest guarantee that was refuted, or else the weakest that the workload was checked for under the
@@ -110,10 +110,10 @@ impl Profile {
     }
 
     /// Returns the injected fault families under which the system claims nothing.
-    pub(crate) fn excluded_faults(&self) -> Vec<&str> {
+    pub(crate) fn excluded_faults(&self) -> Vec<String> {
         let claims = self.observations.iter().filter_map(|observation| observation.claim.as_ref());
-        let families: BTreeSet<&str> = claims.flat_map(|claim| &claim.excluded_faults).map(String::as_str).collect();
-        families.into_iter().collect()
+        let families: BTreeSet<_> = claims.flat_map(|claim| &claim.excluded_faults).collect();
+        families.into_iter().cloned().collect()
     }
 
     pub(crate) fn has_deliberate_bug(&self) -> bool {
@@ -185,14 +185,16 @@ impl Profile {
 
     /// Returns the share of an anomaly in each of those runs.
     pub(crate) fn shares(&self, anomaly: &str) -> impl Iterator<Item = Ratio> + use<> {
-        let runs = self.observations.iter().filter(|run| run.verdict.is_some());
         let has_example = !Sightings::new(self, anomaly).causes.is_empty();
-        with_example(runs.map(|run| run.figures.shares.of(anomaly)), has_example)
+        with_example(self.checked_runs().map(|run| run.figures.shares.of(anomaly)), has_example)
     }
 
     pub(crate) fn unreplicated_writes(&self) -> Share {
-        let runs = self.observations.iter().filter(|run| run.verdict.is_some());
-        Share::from_runs(runs.map(|run| run.figures.shares.unreplicated_writes))
+        Share::from_runs(self.checked_runs().map(|run| run.figures.shares.unreplicated_writes))
+    }
+
+    fn checked_runs(&self) -> impl Iterator<Item = &Observation> {
+        self.observations.iter().filter(|run| run.verdict.is_some())
     }
 
     pub(crate) fn healthy_runs(&self) -> impl Iterator<Item = &Observation> {

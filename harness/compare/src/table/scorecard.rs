@@ -214,12 +214,7 @@ impl Scorecard {
             Property::FreshReads => self.is_linearizable(),
             Property::UniqueAliases => orders_writes,
         };
-        follows && self.has_whole_guarantee()
-    }
-
-    /// Returns whether the design's guarantee held, and covers all injected faults.
-    pub(crate) fn has_whole_guarantee(&self) -> bool {
-        matches!(&self.guarantee, Guarantee::Holds { excluded_faults, .. } if excluded_faults.is_empty())
+        follows && matches!(&self.guarantee, Guarantee::Holds { excluded_faults, .. } if excluded_faults.is_empty())
     }
 
     /// Returns whether the design claims linearizability, but only the clocks keep its reads fresh.
@@ -261,7 +256,7 @@ pub(crate) const PING_COUNTER: &str = "ping counter";
 
 fn guarantee(profile: &Profile, lost_writes: &Sightings, stale_reads: &Sightings) -> Guarantee {
     let Some(claim) = profile.claim() else { return Guarantee::Unchecked };
-    let excluded_faults: Vec<String> = profile.excluded_faults().into_iter().map(str::to_owned).collect();
+    let excluded_faults = profile.excluded_faults();
     let is_linearizable = claim.name == level_name(Level::Linearizable);
     // The metrics can find what a checker could not decide.
     let has_anomalies = lost_writes.is_ordinary() || stale_reads.is_ordinary();

@@ -84,7 +84,7 @@ impl Sightings {
                 causes.insert(Cause::of_run(observation));
             }
             causes.extend(examples.map(|anomaly| match anomaly.reason {
-                Some(LossReason::AliasRace | LossReason::DeleteRace) => Cause::Race,
+                _ if anomaly.is_race() => Cause::Race,
                 Some(LossReason::ClockSkew) => Cause::ClockSkew,
                 _ => Cause::of_run(observation),
             }));
@@ -136,8 +136,7 @@ impl ComparedSystem {
             DUPLICATE_ALIAS => claim.is_some_and(|claim| orders_writes(claim.level)),
             STALE_READ => claim.is_some_and(|claim| claim.level == Level::Linearizable),
             LOST_WRITE => {
-                let reasons =
-                    self.registry.variant(self.system.name, None).ok().and_then(|variant| variant.loss_reasons);
+                let reasons = self.variant().and_then(|variant| variant.loss_reasons);
                 claim.is_some() && reasons.is_some_and(|reasons| !reasons.iter().any(can_lose_write))
             }
             _ => false,

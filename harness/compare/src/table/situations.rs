@@ -189,7 +189,7 @@ impl<'a> Runs<'a> {
             WRITE_P99 => self.latency(|kind| kind == RequestKind::Write, region, 99),
             DOWNTIME => self.pause(),
             STALE_READS => self.stale_share(),
-            STALE_AGE => self.unless_only_searched(self.worst_case(|run| run.figures.stale_age)),
+            STALE_AGE => self.unless_only_searched(worst_case(self.iter(), |run| run.figures.stale_age)),
             LOST_WRITES => self.lost_share(),
             RPO => self.recovery_point(region),
             _ => None,
@@ -217,7 +217,7 @@ impl<'a> Runs<'a> {
 
     /// If only the search lost a write, the period from which writes are missing is unknown.
     fn recovery_point(&self, region: Option<usize>) -> Option<Estimate> {
-        let measured = self.hitting(region).worst_case(|run| Some(run.figures.loss?.span));
+        let measured = worst_case(self.hitting(region).iter(), |run| Some(run.figures.loss?.span));
         match measured {
             _ if region.is_some() || !self.is_searched() => measured,
             Some(span) if span.value > 0.0 => measured,
@@ -230,17 +230,13 @@ impl<'a> Runs<'a> {
         self.iter().filter_map(of_run).reduce(f64::max).map(Estimate::exact)
     }
 
-    fn worst_case(&self, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
-        worst_case(self.iter(), of_run)
-    }
-
     /// The worst case is unknown unless the test setup works and every placement of the fault was measured.
     pub(super) fn pause(&self) -> Option<Estimate> {
         self.profile.claim()?;
         if self.iter().any(|run| run.figures.pause.is_none() && !run.run.is_failover) {
             return None;
         }
-        self.worst_case(|run| Some(run.figures.pause?.estimate))
+        worst_case(self.iter(), |run| Some(run.figures.pause?.estimate))
     }
 
     /// The runs without faults are alike, so their requests are pooled.

@@ -2,8 +2,7 @@
 
 use crate::inputs::regions::{Jitter, Regions};
 use crate::inputs::{Settings, Traffic};
-use crate::report::format_count;
-use crate::report::formatting::{format_duration, format_list};
+use crate::report::formatting::{format_count, format_duration, format_list};
 
 /// The limits of the simulation, which every study states.
 pub(crate) const LIMITS: &str = "Time is simulated. CPU, bandwidth and throughput limits are not \

@@ -3,8 +3,7 @@
 use netsplit_runtime::system::Offer;
 
 use crate::inputs::Situation;
-use crate::report::format_count;
-use crate::report::formatting::format_list;
+use crate::report::formatting::{format_count, format_list};
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
 use crate::table::figures::{
@@ -68,7 +67,7 @@ pub(crate) fn describe_lasting_loss(card: &Scorecard) -> Option<String> {
 }
 
 /// Lists the circumstances of an anomaly, as in `by partition, power loss`, or returns `None` if it has no example.
-pub(crate) fn describe_causes(Sightings { causes, .. }: &Sightings) -> Option<String> {
+fn describe_causes(Sightings { causes, .. }: &Sightings) -> Option<String> {
     let name = |cause: &Cause| match cause {
         Cause::NoFault => "even without faults",
         Cause::Partition => "partition",

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
-use netsplit_checker::{Evidence, Operation, Value, Verdict};
+use netsplit_checker::{Operation, Value};
 use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::Offer;
 
@@ -85,59 +85,45 @@ impl<'h> MainPhase<'h> {
 
     /// Returns a finding if most operations of one type timed out under ideal conditions.
     pub(super) fn timeout_finding(&self, advice: Option<&str>) -> Option<CheckerResult> {
-        let (op_name, total, timeouts) =
+        let (description, timeouts) =
             self.find_mostly_timed_out_type().filter(|_| self.conditions == RunConditions::Ideal)?;
-        let (first_timeout_index, request_timeout) =
-            (timeouts[0].index(), humantime::format_duration(self.request_timeout));
-        let evidence = Evidence {
-            anomaly: "unanswered".into(),
-            summary: format!(
-                "{} of {total} `{op_name}` requests timed out, although no fault was injected{}",
-                timeouts.len(),
-                advice.map(|advice| format!(". {advice}")).unwrap_or_default()
-            ),
-            operations: timeouts.iter().take(10).map(Operation::index).collect(),
-            culprit: Some(first_timeout_index),
-            steps: vec![
-                format!("#{first_timeout_index} is the first request that got no response within {request_timeout}."),
-                "The system drops these requests, is blocked, or needs more time than `request_timeout` allows."
-                    .to_owned(),
-            ],
-            ..Evidence::default()
-        };
-        Some(CheckerResult { checker: unanswered::CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
+        let advice = advice.map(|advice| format!(". {advice}")).unwrap_or_default();
+        let summary = format!("{description}, although no fault was injected{advice}");
+        let timeout = humantime::format_duration(self.request_timeout);
+        let steps = vec![
+            format!("#{} is the first request that got no response within {timeout}.", timeouts[0].index()),
+            "The system drops these requests, is blocked, or needs more time than `request_timeout` allows.".to_owned(),
+        ];
+        Some(unanswered::violation("unanswered", &timeouts, summary, steps))
     }
 
     /// Returns the reason if too few requests succeeded to conclude anything from a pass.
     fn inconclusive_reason(&self) -> Option<String> {
         let has_faults = self.conditions == RunConditions::Faults;
-        let requests: Vec<&Operation<'_>> = self.operations.iter().collect();
-        let reads: Vec<&Operation<'_>> = self.operations.iter().filter(|operation| operation.f() == "read").collect();
+        let reads: Vec<_> = self.operations.iter().filter(|operation| operation.f() == "read").copied().collect();
         let min_read_percent =
             if has_faults || self.reads_are_transactions { MIN_SUCCESS_PERCENT } else { MIN_FAULT_FREE_READ_PERCENT };
         let enough = if has_faults { ENOUGH_SUCCESSES } else { usize::MAX };
-        let shortfall = describe_low_success_rate("requests", &requests, MIN_SUCCESS_PERCENT, enough)
+        let shortfall = describe_low_success_rate("requests", &self.operations, MIN_SUCCESS_PERCENT, enough)
             .or_else(|| describe_low_success_rate("reads", &reads, min_read_percent, enough));
         if has_faults {
             return shortfall.map(|reason| format!("{reason}. Try fewer or shorter faults, or a longer run"));
         }
-        shortfall.or_else(|| {
-            let (op_name, total, timeouts) = self.find_mostly_timed_out_type()?;
-            Some(format!("{} of {total} `{op_name}` requests timed out", timeouts.len()))
-        })
+        shortfall.or_else(|| Some(self.find_mostly_timed_out_type()?.0))
     }
 
-    /// Returns the first operation type that timed out more often than not, with its number of operations and its
-    /// timeouts.
-    fn find_mostly_timed_out_type(&self) -> Option<(&str, usize, Vec<Operation<'h>>)> {
+    /// Describes the first operation type that timed out more often than not, and returns its timeouts.
+    fn find_mostly_timed_out_type(&self) -> Option<(String, Vec<Operation<'h>>)> {
         let mut by_type: BTreeMap<&str, (usize, Vec<Operation<'h>>)> = BTreeMap::new();
         for operation in &self.operations {
             let (total, timeouts) = by_type.entry(operation.f()).or_default();
             *total += 1;
             timeouts.extend(unanswered::timed_out(operation, self.request_timeout).then_some(*operation));
         }
-        let mut type_stats = by_type.into_iter().map(|(op_name, (total, timeouts))| (op_name, total, timeouts));
-        type_stats.find(|(_, total, timeouts)| timeouts.len() >= MIN_TIMEOUTS && 2 * timeouts.len() > *total)
+        let (op_name, (total, timeouts)) = by_type
+            .into_iter()
+            .find(|(_, (total, timeouts))| timeouts.len() >= MIN_TIMEOUTS && 2 * timeouts.len() > *total)?;
+        Some((format!("{} of {total} `{op_name}` requests timed out", timeouts.len()), timeouts))
     }
 }
 
@@ -149,10 +135,9 @@ pub(super) fn find_shortfall(run: &Run<'_>) -> Option<String> {
 /// Returns whether several requests ended before the first fault, and none of them succeeded.
 pub(super) fn fails_without_faults(Run { case, facts, .. }: &Run<'_>) -> bool {
     let first_fault = case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min();
-    let mut completions: Vec<_> = facts.operations.iter().filter_map(|operation| operation.completion).collect();
-    completions.retain(|completion| first_fault.is_none_or(|time| completion.time < time));
-
-    completions.len() >= MIN_EARLY_FAILURES && !completions.into_iter().any(is_success)
+    let completions = facts.operations.iter().filter_map(|operation| operation.completion);
+    let mut early = completions.filter(|completion| first_fault.is_none_or(|time| completion.time < time));
+    early.clone().count() >= MIN_EARLY_FAILURES && !early.any(is_success)
 }
 
 /// Returns the reason if no write took effect. Reads of data that never changed agree with every model.
@@ -165,10 +150,9 @@ pub(super) fn find_missing_writes(Run { case, contract, facts, .. }: &Run<'_>) -
     };
 
     // The setup is enough for a small run, in which a correct system may refuse every later write.
-    let follows_setup = |write: &&Operation<'_>| write.invocation.time >= Duration::from_millis(case.start_ms);
+    let follows_setup = |write: &&Operation<'_>| write.invocation.time >= case.main_phase().start;
     let is_small = attempts().filter(follows_setup).count() < MIN_REQUESTS;
-    let ends_in_time =
-        |write: &Operation<'_>| write.completion.is_some_and(|end| end.time <= Duration::from_millis(case.length_ms));
+    let ends_in_time = |write: &Operation<'_>| write.completion.is_some_and(|end| end.time <= case.main_phase().end);
     if writes.iter().any(|write| is_small || follows_setup(&write) && ends_in_time(write)) {
         return None;
     }
@@ -188,7 +172,7 @@ fn find_unfinished_setup(Run { case, facts, .. }: &Run<'_>) -> Option<String> {
 
 /// Describes the links that the setup did not create.
 pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<String> {
-    let start = Duration::from_millis(case.start_ms);
+    let start = case.main_phase().start;
     let setup = || operations.iter().filter(|operation| operation.invocation.time < start);
 
     let acknowledged = setup().filter(|create| is_acknowledged(create));
@@ -214,7 +198,7 @@ fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'
 /// Describes `operations` if fewer than `min_percent` of them succeeded, and fewer than `enough`.
 fn describe_low_success_rate(
     noun: &str,
-    operations: &[&Operation<'_>],
+    operations: &[Operation<'_>],
     min_percent: usize,
     enough: usize,
 ) -> Option<String> {
@@ -223,7 +207,7 @@ fn describe_low_success_rate(
     if total < MIN_REQUESTS || success_count >= enough || success_count * 100 >= total * min_percent {
         return None;
     }
-    let error = describe_first_error(operations.iter().copied());
+    let error = describe_first_error(operations.iter());
     Some(format!(
         "only {success_count} of {total} {noun} succeeded ({}%), and a conclusive run needs {min_percent}%{error}",
         success_count * 100 / total

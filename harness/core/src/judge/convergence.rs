@@ -58,8 +58,7 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
             Outcome::Ok(_) => Agreement::Differs,
             Outcome::Fail | Outcome::Info => Agreement::Unanswered,
         };
-        let node = operation.node();
-        Some(FinalRead { node, asked: request, at: completion.time, agreement })
+        Some(FinalRead { node: operation.node(), asked: request, at: completion.time, agreement })
     };
     final_ops.iter().filter_map(to_read).collect()
 }
@@ -73,7 +72,7 @@ fn request_of<'a>(operation: &Operation<'a>) -> (&'a Value, &'a Value) {
 fn most_common_responses<'a>(operations: &[&Operation<'a>]) -> BTreeMap<(&'a Value, &'a Value), &'a Value> {
     let mut counts: BTreeMap<_, BTreeMap<&Value, usize>> = BTreeMap::new();
     for operation in operations {
-        if let Outcome::Ok(response) = operation.outcome() {
+        if let Some(response) = operation.response() {
             *counts.entry(request_of(operation)).or_default().entry(response).or_default() += 1;
         }
     }

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, Kind};
-use netsplit_nemesis::Fault;
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::node::REDIS_HOST;
 
@@ -57,13 +56,13 @@ impl Goal {
     }
 
     /// Returns the probability that a random bipartition of `host_count` hosts covers a given goal of this kind.
-    /// Returns
-    /// `None` if the goal does not concern partitions.
+    /// Returns `None` if the goal does not concern partitions.
     fn hit_probability(self, host_count: usize) -> Option<f64> {
-        let bipartition_count = || 2_f64.powi(i32::try_from(host_count).unwrap_or(i32::MAX) - 1) - 1.0;
+        let host_count = i32::try_from(host_count).unwrap_or(i32::MAX);
+        let bipartition_count = 2_f64.powi(host_count - 1) - 1.0;
         match self {
-            Goal::Split => Some(2_f64.powi(i32::try_from(host_count).unwrap_or(i32::MAX) - 2) / bipartition_count()),
-            Goal::Isolated | Goal::Bipartition => Some(1.0 / bipartition_count()),
+            Goal::Split => Some(2_f64.powi(host_count - 2) / bipartition_count),
+            Goal::Isolated | Goal::Bipartition => Some(1.0 / bipartition_count),
             _ => None,
         }
     }
@@ -82,13 +81,12 @@ impl Coverage {
     pub fn from_run(case: &Case, recording: &Recording) -> Coverage {
         let hosts = case.fallible_hosts();
         let mut coverage = Coverage { host_count: hosts.len(), goals: BTreeMap::new() };
-        let families: BTreeSet<&str> = case.families().into_iter().collect();
-        let has_any_family = |names: &[&str]| names.iter().any(|name| families.contains(name));
+        let families = case.families();
         let network = NetworkActivity::from_run(case, recording, &hosts);
-        if has_any_family(&["partition", "flapping"]) {
+        if families.contains(&"partition") || families.contains(&"flapping") {
             coverage.record_partitions(&network, &hosts);
         }
-        if has_any_family(&["one-way"]) {
+        if families.contains(&"one-way") {
             coverage.record_one_way_links(&network, &hosts);
         }
         if families.iter().any(|name| Family::kills_nodes(name)) {
@@ -113,29 +111,25 @@ impl Coverage {
     /// Returns one summary line per kind of goal. Each line shows the covered and total counts and, where applicable,
     /// the number of random partitions needed to cover all goals.
     pub fn summary_lines(&self) -> Vec<String> {
-        let lines = self.goals.iter().filter(|(_, coverage_by_name)| !coverage_by_name.is_empty()).map(
-            |(goal, coverage_by_name)| {
-                let covered_count = coverage_by_name.values().filter(|covered_count| **covered_count).count();
-                let estimate = goal
-                    .hit_probability(self.host_count)
-                    .filter(|probability| *probability < 1.0)
-                    .map(|probability| partitions_needed(coverage_by_name.len(), probability));
-                let estimate = estimate
-                    .map(|partitions| {
-                        format!("; {partitions} random partitions would cover all of them with 95% probability")
-                    })
-                    .unwrap_or_default();
-                format!("{covered_count}/{} {}{estimate}", coverage_by_name.len(), goal.label())
-            },
-        );
+        let lines = self.goals.iter().map(|(goal, coverage_by_name)| {
+            let total = coverage_by_name.len();
+            let covered_count = coverage_by_name.values().filter(|is_covered| **is_covered).count();
+            let probability = goal.hit_probability(self.host_count).filter(|probability| *probability < 1.0);
+            let estimate = probability.map(|probability| {
+                let partitions = partitions_needed(total, probability);
+                format!("; {partitions} random partitions would cover all of them with 95% probability")
+            });
+            format!("{covered_count}/{total} {}{}", goal.label(), estimate.unwrap_or_default())
+        });
         lines.collect()
     }
 
     /// Returns a description of each goal that was not reached.
     pub fn uncovered_goals(&self) -> Vec<String> {
-        let goals =
-            self.goals.iter().flat_map(|(goal, names)| names.iter().map(move |(name, covered)| (goal, name, covered)));
-        goals.filter(|(.., covered)| !**covered).map(|(goal, name, _)| format!("{}: {name}", goal.label())).collect()
+        let goals = self.goals.iter().flat_map(|(goal, names)| {
+            names.iter().filter(|(_, covered)| !**covered).map(|(name, _)| format!("{}: {name}", goal.label()))
+        });
+        goals.collect()
     }
 
     fn record_goal(&mut self, goal: Goal, name: String, is_covered: bool) {
@@ -186,7 +180,9 @@ impl Coverage {
     fn record_one_way_links(&mut self, network: &NetworkActivity, hosts: &[String]) {
         for (from, name) in hosts.iter().enumerate() {
             for to in (0..hosts.len()).filter(|to| network.hosts_communicate(from, *to)) {
-                let is_covered = network.intervals.iter().any(|interval| interval.blocks_one_way(from, to));
+                let is_covered = network.intervals.iter().any(|Interval { is_blocked, has_traffic, .. }| {
+                    is_blocked[from][to] && !is_blocked[to][from] && has_traffic[from][to]
+                });
                 self.record_goal(Goal::OneWay, format!("{name}→{}", hosts[to]), is_covered);
             }
         }
@@ -213,7 +209,9 @@ impl Coverage {
         };
         let first_heal_ms = plan.schedule.iter().map(|step| step.ends_ms().min(plan.length_ms)).min();
         let (mut read_during_fault, mut read_after_fault) = (BTreeSet::new(), BTreeSet::new());
-        let shows_state = |event: &&Event| is_response(event) && (is_read(&event.f) || plan.runs_actions());
+        // A transaction can include reads.
+        let shows_state =
+            |event: &&Event| is_response(event) && (matches!(&*event.f, "read" | "txn") || plan.runs_actions());
         for event in recording.history.events.iter().filter(shows_state) {
             let Some(node) = event.node.as_deref() else { continue };
             if read_during_fault.contains(node) && read_after_fault.contains(node) {
@@ -237,11 +235,6 @@ impl Coverage {
     }
 }
 
-/// Returns whether an operation named `op_name` can read data. A transaction can include reads.
-fn is_read(op_name: &str) -> bool {
-    matches!(op_name, "read" | "txn")
-}
-
 /// Returns the number of random partitions needed to cover `goal_count` goals, if each goal is hit with probability
 /// `probability`.
 fn partitions_needed(goal_count: usize, probability: f64) -> f64 {
@@ -254,7 +247,7 @@ fn partitions_needed(goal_count: usize, probability: f64) -> f64 {
 fn has_write_in_flight(recording: &Recording, receiver: Option<&str>, time: Duration) -> bool {
     let earlier_events = recording.history.events.iter().take_while(|event| event.time < time);
     let mut has_pending_write = BTreeMap::new();
-    for event in earlier_events.filter(|event| matches!(event.process, Actor::Process(_))) {
+    for event in earlier_events {
         let Actor::Process(process) = event.process else { continue };
         let involves_host = receiver.is_none() || event.node.as_deref() == receiver;
         has_pending_write.insert(process, event.kind == Kind::Invoke && &*event.f != "read" && involves_host);
@@ -262,110 +255,76 @@ fn has_write_in_flight(recording: &Recording, receiver: Option<&str>, time: Dura
     has_pending_write.values().any(|write| *write)
 }
 
+/// A flag for each link, indexed by its sender and then by its receiver.
+type Links = Vec<Vec<bool>>;
+
 /// The network activity of a run: which hosts communicated, and the intervals between partition changes.
 struct NetworkActivity {
-    host_count: usize,
-    /// Whether each link ever carried a message, indexed by `from * host_count + to`.
-    has_traffic: Vec<bool>,
+    has_traffic: Links,
     intervals: Vec<Interval>,
 }
 
-/// A partition fault, its target hosts, and its active intervals as `(start_ms, end_ms)` pairs.
-type Partition<'r> = (&'r Fault, &'r [String], Vec<(u64, u64)>);
-
 /// A time interval during which the active partitions did not change.
 struct Interval {
-    host_count: usize,
-    /// Whether each link was blocked, indexed by `from * host_count + to`.
-    is_link_blocked: Vec<bool>,
-    /// The number of messages sent on each link, with the same indexing.
-    sent_counts: Vec<u64>,
+    start_ms: u64,
+    is_blocked: Links,
+    has_traffic: Links,
 }
 
 impl NetworkActivity {
     fn from_run(plan: &Plan, recording: &Recording, hosts: &[String]) -> NetworkActivity {
-        let partitions: Vec<Partition<'_>> = plan
-            .schedule
-            .iter()
-            .filter(|step| step.fault.partition_kind().is_some())
-            .map(|step| {
-                let targets = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
-                (&step.fault, targets, step.active_intervals(plan.length_ms))
-            })
-            .collect();
-        let change_times_ms: BTreeSet<u64> = partitions
-            .iter()
-            .flat_map(|(.., active_intervals)| active_intervals)
-            .flat_map(|(from, to)| [*from, *to])
-            .collect();
-        let change_times_ms: Vec<u64> = change_times_ms.into_iter().collect();
-        let (has_traffic, sent_counts) = count_traffic(recording, hosts, &change_times_ms);
-        let intervals = change_times_ms.iter().zip(sent_counts).map(|(at_ms, sent_counts)| {
-            let is_active = |active_intervals: &[(u64, u64)]| {
-                active_intervals.iter().any(|(from, to)| (*from..*to).contains(at_ms))
+        let mut partitions = Vec::new();
+        for step in plan.schedule.iter().filter(|step| step.fault.partition_kind().is_some()) {
+            let targets = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
+            for (from, to) in step.active_intervals(plan.length_ms) {
+                partitions.push((from..to, &step.fault, targets));
+            }
+        }
+
+        let mut has_traffic = vec![vec![false; hosts.len()]; hosts.len()];
+        let mut intervals = Vec::new();
+        for start_ms in partitions.iter().flat_map(|(period, ..)| [period.start, period.end]).collect::<BTreeSet<_>>() {
+            let active: Vec<_> = partitions.iter().filter(|(period, ..)| period.contains(&start_ms)).collect();
+            let blocks = |from, to| active.iter().any(|(_, fault, targets)| fault.blocks(targets, from, to));
+            let is_blocked = hosts.iter().map(|from| hosts.iter().map(|to| blocks(from, to)).collect()).collect();
+            intervals.push(Interval { start_ms, is_blocked, has_traffic: has_traffic.clone() });
+        }
+
+        let log = &recording.record;
+        let indices: Vec<_> = log.hosts.iter().map(|name| hosts.iter().position(|host| **host == **name)).collect();
+        for message in log.messages.iter().filter(|message| message.what.is_departure()) {
+            let (Some(from), Some(to)) = (indices[usize::from(message.from)], indices[usize::from(message.to)]) else {
+                continue;
             };
-            let active_partitions: Vec<_> =
-                partitions.iter().filter(|(.., active_intervals)| is_active(active_intervals)).collect();
-            let is_blocked = |from: &str, to: &str| {
-                active_partitions.iter().any(|(fault, targets, _)| fault.blocks(targets, from, to))
-            };
-            let blocked_links =
-                hosts.iter().flat_map(|from| hosts.iter().map(|to| is_blocked(from, to)).collect::<Vec<_>>());
-            Interval { host_count: hosts.len(), is_link_blocked: blocked_links.collect(), sent_counts }
-        });
-        NetworkActivity { host_count: hosts.len(), has_traffic, intervals: intervals.collect() }
+            has_traffic[from][to] = true;
+            let started_count = intervals.partition_point(|interval| interval.start_ms * 1_000_000 <= message.time_ns);
+            if let Some(interval) = intervals[..started_count].last_mut() {
+                interval.has_traffic[from][to] = true;
+            }
+        }
+        NetworkActivity { has_traffic, intervals }
     }
 
     /// Returns whether either host ever sent a message to the other.
     fn hosts_communicate(&self, a: usize, b: usize) -> bool {
-        self.has_traffic[a * self.host_count + b] || self.has_traffic[b * self.host_count + a]
+        self.has_traffic[a][b] || self.has_traffic[b][a]
     }
 }
 
 impl Interval {
     fn is_partitioned(&self, a: usize, b: usize) -> bool {
-        self.is_link_blocked[a * self.host_count + b] && self.is_link_blocked[b * self.host_count + a]
+        self.is_blocked[a][b] && self.is_blocked[b][a]
     }
 
     /// Returns whether the two hosts were partitioned and at least one message was sent between them.
     fn blocks_traffic(&self, a: usize, b: usize) -> bool {
-        self.is_partitioned(a, b)
-            && self.sent_counts[a * self.host_count + b] + self.sent_counts[b * self.host_count + a] > 0
+        self.is_partitioned(a, b) && (self.has_traffic[a][b] || self.has_traffic[b][a])
     }
-
-    fn blocks_one_way(&self, from: usize, to: usize) -> bool {
-        let (forward_link, reverse_link) = (from * self.host_count + to, to * self.host_count + from);
-        self.is_link_blocked[forward_link] && !self.is_link_blocked[reverse_link] && self.sent_counts[forward_link] > 0
-    }
-}
-
-/// Returns which links ever carried a message, and the number of messages per link in each interval between consecutive
-/// `change_times_ms`.
-fn count_traffic(recording: &Recording, hosts: &[String], change_times_ms: &[u64]) -> (Vec<bool>, Vec<Vec<u64>>) {
-    let link_count = hosts.len() * hosts.len();
-    let (mut has_traffic, mut sent_counts) =
-        (vec![false; link_count], vec![vec![0; link_count]; change_times_ms.len()]);
-    let message_log = &recording.record;
-    let host_indices: Vec<Option<usize>> =
-        message_log.hosts.iter().map(|name| hosts.iter().position(|host| host.as_str() == &**name)).collect();
-    for message in message_log.messages.iter().filter(|message| message.what.is_departure()) {
-        let (Some(from), Some(to)) = (host_indices[usize::from(message.from)], host_indices[usize::from(message.to)])
-        else {
-            continue;
-        };
-        let link = from * hosts.len() + to;
-        has_traffic[link] = true;
-        let past_changes = change_times_ms.partition_point(|change_ms| change_ms * 1_000_000 <= message.time_ns);
-        if let Some(counts) = past_changes.checked_sub(1).map(|index| &mut sent_counts[index]) {
-            counts[link] += 1;
-        }
-    }
-    (has_traffic, sent_counts)
 }
 
 #[cfg(test)]
 mod tests {
-    use netsplit_nemesis::{CutKind, Step, Target};
+    use netsplit_nemesis::{CutKind, Fault, Step, Target};
 
     use super::*;
     use crate::plan::Config;

@@ -49,20 +49,16 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
         .map(|step| {
             let impact = recording.impacts.get(&step.id).unwrap_or(&no_impact);
             let step = &recording.resolve_step(step);
-            let window_ms = (step.at_ms.min(plan.length_ms), step.ends_ms().min(plan.length_ms));
-            let context = StepContext {
-                recording,
-                times_by_node: &times_by_node,
-                nodes: &plan.nodes,
-                runs_programs: plan.deployment().has_programs(),
-                step,
-                impact,
-                active_intervals_ms: step.active_intervals(plan.length_ms),
-                window: (Duration::from_millis(window_ms.0), Duration::from_millis(window_ms.1)),
+            let mut effect = Effect {
+                step: step.id,
+                fault: step.fault.describe(&impact.hosts),
+                window_ms: (step.at_ms.min(plan.length_ms), step.ends_ms().min(plan.length_ms)),
+                hits: BTreeMap::new(),
             };
-            let mut effect_counts = context.count_effects();
-            effect_counts.retain(|_, count| *count > 0);
-            Effect { step: step.id, fault: step.fault.describe(&impact.hosts), window_ms, hits: effect_counts }
+            let context =
+                StepContext { plan, recording, times_by_node: &times_by_node, step, impact, window: effect.window() };
+            effect.hits = context.count_effects();
+            effect
         })
         .collect()
 }
@@ -84,17 +80,17 @@ fn operation_times(history: &History) -> BTreeMap<Option<&str>, OperationTimes> 
     times_by_node
 }
 
+fn count_before(times: &[Duration], limit: Duration) -> u64 {
+    times.partition_point(|time| *time < limit) as u64
+}
+
 /// A schedule step, with all the data needed to measure its effect.
 struct StepContext<'r> {
+    plan: &'r Plan,
     recording: &'r Recording,
     times_by_node: &'r BTreeMap<Option<&'r str>, OperationTimes>,
-    nodes: &'r [String],
-    /// Whether the nodes are real programs.
-    runs_programs: bool,
     step: &'r Step,
     impact: &'r FaultImpact,
-    /// The intervals during which the fault was active, in milliseconds.
-    active_intervals_ms: Vec<(u64, u64)>,
     window: (Duration, Duration),
 }
 
@@ -104,6 +100,7 @@ impl StepContext<'_> {
             self.impact.counts.iter().map(|(label, count)| ((*label).to_owned(), *count)).collect();
         let mut add_count = |label: &str, count: u64| *effect_counts.entry(label.to_owned()).or_default() += count;
         let is_to_target = |_: &str, to: &str| self.is_target(to);
+        let (start, end) = self.window;
         let fault = &self.step.fault;
         match fault.class() {
             FaultClass::Partition => {
@@ -112,11 +109,11 @@ impl StepContext<'_> {
                 // Traffic on turmoil's own sockets is not recorded, so count the client requests to partitioned nodes
                 // instead.
                 if self.recording.record.messages.is_empty() {
-                    add_count("operations during the cut", self.count_invocations(|node| self.is_partitioned(node)));
+                    add_count("operations during the cut", self.count_partitioned());
                 }
             }
             FaultClass::Kill | FaultClass::PowerOff => {
-                let interrupted_count = self.count_in_flight();
+                let interrupted_count = self.count_in_flight(start);
                 let refused_count = self.count_sent(|message| message.what == MessageEvent::Connect, is_to_target);
                 add_count("operations interrupted", interrupted_count);
                 add_count("connections refused", refused_count);
@@ -125,9 +122,9 @@ impl StepContext<'_> {
                     add_count("processes killed", self.impact.hosts.len() as u64);
                 }
             }
-            FaultClass::Stop => add_count("operations in flight", self.count_in_flight()),
+            FaultClass::Stop => add_count("operations in flight", self.count_in_flight(start)),
             FaultClass::Pause => {
-                add_count("operations interrupted", self.count_in_flight());
+                add_count("operations interrupted", self.count_in_flight(start));
                 add_count("messages kept waiting", self.count_sent(|_| true, is_to_target));
             }
             FaultClass::Latency => {
@@ -135,16 +132,17 @@ impl StepContext<'_> {
                 add_count("messages delayed", self.count_sent(|_| true, involves_target));
             }
             FaultClass::Clock => {
-                let operation_count = self.count_overlapping();
+                let operation_count = self.count_in_flight(end);
                 add_count("operations under a wrong clock", operation_count);
                 // A program that serves no clients still reads its clock, for example to expire keys or to run jobs.
-                if operation_count == 0 && self.runs_programs {
+                if operation_count == 0 && self.plan.deployment().has_programs() {
                     add_count("clocks changed", self.impact.hosts.len() as u64);
                 }
             }
             // The simulation has already counted the effects of the remaining faults.
             _ => {}
         }
+        effect_counts.retain(|_, count| *count > 0);
         effect_counts
     }
 
@@ -155,64 +153,48 @@ impl StepContext<'_> {
     /// Returns whether the fault partitions `node` from another node or from the clients.
     fn is_partitioned(&self, node: &str) -> bool {
         let (fault, hosts) = (&self.step.fault, &self.impact.hosts);
-        let mut other_hosts = self.nodes.iter().map(String::as_str).chain([CLIENTS]).filter(|other| *other != node);
+        let mut other_hosts =
+            self.plan.nodes.iter().map(String::as_str).chain([CLIENTS]).filter(|other| *other != node);
         other_hosts.any(|other| fault.blocks(hosts, node, other) || fault.blocks(hosts, other, node))
     }
 
-    /// Counts the operations that clients invoked while the fault was active, on nodes that match `node_filter`.
-    fn count_invocations(&self, node_filter: impl Fn(&str) -> bool) -> u64 {
+    /// Counts the operations that clients invoked on partitioned nodes while the fault was active.
+    fn count_partitioned(&self) -> u64 {
         let (from, to) = self.window;
-        let nodes = self.times_by_node.iter().filter(|(node, _)| node.is_some_and(&node_filter));
-        let count_before = |times: &OperationTimes, time| times.invocations.partition_point(|&other| other < time);
-        nodes.map(|(_, times)| (count_before(times, to) - count_before(times, from)) as u64).sum()
+        let nodes = self.times_by_node.iter().filter(|(node, _)| node.is_some_and(|node| self.is_partitioned(node)));
+        nodes.map(|(_, times)| count_before(&times.invocations, to) - count_before(&times.invocations, from)).sum()
     }
 
     /// Counts the messages and connection attempts that were sent while the fault was active and that match both
     /// filters.
     fn count_sent(&self, message_filter: impl Fn(&Message) -> bool, link_filter: impl Fn(&str, &str) -> bool) -> u64 {
-        let message_log: &MessageLog = &self.recording.record;
-        let host_count = message_log.hosts.len();
-        let link_matches: Vec<bool> = message_log
-            .hosts
-            .iter()
-            .flat_map(|from| message_log.hosts.iter().map(|to| link_filter(from, to)))
-            .collect();
+        let MessageLog { hosts, messages, .. } = &self.recording.record;
+        let link_matches: Vec<Vec<bool>> =
+            hosts.iter().map(|from| hosts.iter().map(|to| link_filter(from, to)).collect()).collect();
         let mut count = 0;
-        for (from_ms, to_ms) in &self.active_intervals_ms {
-            let start_index = message_log.messages.partition_point(|message| message.time_ns < from_ms * 1_000_000);
+        for (from_ms, to_ms) in self.step.active_intervals(self.plan.length_ms) {
+            let start_index = messages.partition_point(|message| message.time_ns < from_ms * 1_000_000);
             let messages_in_interval =
-                message_log.messages[start_index..].iter().take_while(|message| message.time_ns < to_ms * 1_000_000);
+                messages[start_index..].iter().take_while(|message| message.time_ns < to_ms * 1_000_000);
             count += messages_in_interval
                 .filter(|message| message.what.is_departure() && message_filter(message))
-                .filter(|message| link_matches[usize::from(message.from) * host_count + usize::from(message.to)])
+                .filter(|message| link_matches[usize::from(message.from)][usize::from(message.to)])
                 .count() as u64;
         }
         count
     }
 
-    /// Counts the operations that were in flight on the target hosts when the fault started.
-    fn count_in_flight(&self) -> u64 {
-        self.count_invoked_before(self.window.0) - self.count_completed_before(self.window.0)
-    }
-
-    /// Counts the operations that were in flight on the target hosts at any time during the fault.
-    fn count_overlapping(&self) -> u64 {
-        self.count_invoked_before(self.window.1) - self.count_completed_before(self.window.0)
-    }
-
-    fn count_invoked_before(&self, time: Duration) -> u64 {
-        self.target_times().map(|times| times.invocations.partition_point(|&other| other < time) as u64).sum()
-    }
-
-    fn count_completed_before(&self, time: Duration) -> u64 {
-        self.target_times().map(|times| times.completions.partition_point(|&other| other < time) as u64).sum()
-    }
-
-    /// Returns the times of the operations on each target host. If Redis is a target, all hosts are included, because
-    /// every operation uses Redis.
-    fn target_times(&self) -> impl Iterator<Item = &OperationTimes> {
-        let targets_redis = self.is_target(REDIS_HOST);
-        let is_affected = move |node: Option<&str>| targets_redis || node.is_some_and(|node| self.is_target(node));
-        self.times_by_node.iter().filter(move |(node, _)| is_affected(**node)).map(|(_, times)| times)
+    /// Counts the operations that were in flight on the target hosts at any time from the start of the fault to `end`. If
+    /// Redis is a target, all hosts are included, because every operation uses Redis.
+    fn count_in_flight(&self, end: Duration) -> u64 {
+        let mut invoked_count = 0;
+        let mut completed_count = 0;
+        for (node, times) in self.times_by_node {
+            if self.is_target(REDIS_HOST) || node.is_some_and(|node| self.is_target(node)) {
+                invoked_count += count_before(&times.invocations, end);
+                completed_count += count_before(&times.completions, self.window.0);
+            }
+        }
+        invoked_count - completed_count
     }
 }

@@ -29,7 +29,7 @@ const ISOLATION: &str = "transaction isolation";
 const SERIALIZABILITY: &str = "serializability";
 
 /// The name of linearizability for transactions.
-pub const STRICT_SERIALIZABILITY: &str = "strict serializability";
+const STRICT_SERIALIZABILITY: &str = "strict serializability";
 
 /// The guarantees that do not depend on the system. Each entry has the checker's name, the guarantee's name and its
 /// definition.

@@ -2,7 +2,7 @@
 
 #[doc(hidden)]
 pub use crate::compat::in_judge_misconfiguration_hint::*;
-use netsplit_checker::{History, Outcome, Value};
+use netsplit_checker::{History, Operation, Value};
 
 /// The minimum number of writes and of reads needed to rule out a coincidence.
 const MIN_OPERATIONS: usize = 5;
@@ -11,10 +11,7 @@ const MIN_OPERATIONS: usize = 5;
 pub fn misconfiguration_hint(history: &History) -> Option<&'static str> {
     let operations = history.operations().ok()?;
     let ok_values = |op_name: &str| -> Vec<&Value> {
-        let matching_ops = operations.iter().filter(|operation| operation.f() == op_name);
-        matching_ops
-            .filter_map(|operation| if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None })
-            .collect()
+        operations.iter().filter(|operation| operation.f() == op_name).filter_map(Operation::response).collect()
     };
     let (write_count, read_values) = (ok_values("write").len(), ok_values("read"));
     let is_empty_result = |value: &&Value| value.is_nil() || value.as_list().is_some_and(<[Value]>::is_empty);

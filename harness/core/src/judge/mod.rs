@@ -54,12 +54,12 @@ use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
 use serde::{Deserialize, Serialize};
 
-pub use crate::judge::effects::Effect;
-use crate::judge::effects::measure_effects;
-use crate::judge::experiment::Experiment;
-pub use crate::judge::run::{JUDGE, Judge, Run, run_checkers};
-pub use crate::judge::signature::Signature;
-use crate::judge::sources::CommonSources;
+pub use self::effects::Effect;
+use self::effects::measure_effects;
+use self::experiment::Experiment;
+pub use self::run::{JUDGE, Judge, Run, run_checkers};
+pub use self::signature::Signature;
+use self::sources::CommonSources;
 use crate::plan::case::Case;
 use crate::recording::{Recording, StuckNode, digest};
 
@@ -157,7 +157,15 @@ impl Results {
     pub(crate) fn new(run: &Run<'_>, recording: &Recording, verdicts: Vec<CheckerResult>) -> Results {
         let effects = measure_effects(run.case, recording);
 
-        let common = CommonSources::new(run, recording, verdicts, &effects);
+        let common = CommonSources {
+            case: run.case,
+            recording,
+            checker_results: verdicts,
+            operations: &run.facts.operations,
+            main_phase: &run.main_phase,
+            fault_effects: &effects,
+            missing_evidence: sources::missing_evidence(run),
+        };
         let judgment = precedence::judge(&*run::judge(run.case).sources(common));
 
         let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
@@ -210,8 +218,9 @@ impl Results {
     /// Returns the first evidence that matches `signature`. Returns `None` if there is no match, which is always the
     /// case for a recovery failure.
     pub fn evidence_of(&self, signature: &Signature) -> Option<&Evidence> {
-        let is_match = |checker: &str, anomaly: &str| checker == signature.checker && anomaly == signature.anomaly;
-        self.evidence().find(|(checker, evidence)| is_match(checker, &evidence.anomaly)).map(|(_, evidence)| evidence)
+        let mut own =
+            self.evidence().filter(|(checker, _)| *checker == signature.checker).map(|(_, evidence)| evidence);
+        own.find(|evidence| evidence.anomaly == signature.anomaly)
     }
 }
 

@@ -7,11 +7,8 @@ use netsplit_checker::Verdict;
 
 use super::{CheckerResult, Overall, SETUP_CHECKER, overall_verdict};
 use crate::recording::StuckNode;
-use Source::{
-    ConfigMistake, Consistency, CrashLoops, Crashes, DeadActions, EarlyEnd, FailingActions, FatalProtocolError,
-    IdleFaults, Invariants, MissingEvidence, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake,
-    Rules, ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered, UnsupportedCommands,
-};
+#[cfg_attr(not(test), expect(clippy::enum_glob_use, reason = "the table names every source"))]
+use Source::*;
 
 /// A source of findings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -140,16 +137,16 @@ pub(super) struct Judgment {
 
 /// Consults all sources that are not hidden, and combines their findings.
 pub(super) fn judge(sources: &dyn Sources) -> Judgment {
-    combine(collect(|Row(source, _)| sources.find(*source)).into_iter().map(|(_, finding)| finding))
+    combine(collect(|source| sources.find(source)).into_iter().map(|(_, finding)| finding))
 }
 
-fn collect(find: impl Fn(&Row) -> Vec<Finding>) -> Vec<(Source, Finding)> {
+fn collect(find: impl Fn(Source) -> Vec<Finding>) -> Vec<(Source, Finding)> {
     let mut findings: Vec<(Source, Finding)> = Vec::new();
-    for row @ Row(source, hidden_by) in TABLE {
+    for Row(source, hidden_by) in TABLE {
         let hides =
             |earlier: &Source| UNFAITHFUL.contains(earlier) || hidden_by.iter().any(|group| group.contains(earlier));
         if !findings.iter().any(|(earlier, _)| hides(earlier)) {
-            findings.extend(find(row).into_iter().map(|finding| (*source, finding)));
+            findings.extend(find(*source).into_iter().map(|finding| (*source, finding)));
         }
     }
     findings
@@ -179,7 +176,7 @@ pub(super) fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
                 (Overall::Liveness, None)
             }
             Finding::Misconfigured(reason) => {
-                let verdict = Verdict::Valid { vacuous: Some(reason.clone()) };
+                let verdict = Verdict::vacuous(&reason);
                 judgment.verdicts.push(CheckerResult { checker: SETUP_CHECKER.into(), verdict });
                 (Overall::Vacuous, Some(reason))
             }
@@ -206,7 +203,7 @@ mod tests {
     use super::*;
 
     fn visible(reporting: &[Source]) -> Vec<Source> {
-        let find = |row: &Row| Vec::from_iter(reporting.contains(&row.0).then(|| Finding::Doubt(String::new())));
+        let find = |source| Vec::from_iter(reporting.contains(&source).then(|| Finding::Doubt(String::new())));
         collect(find).into_iter().map(|(source, _)| source).collect()
     }
 

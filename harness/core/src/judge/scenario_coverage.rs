@@ -12,13 +12,14 @@ use crate::plan::faults::planner;
 
 /// The contribution of one run to the coverage of an application.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 #[non_exhaustive]
 pub struct RunCoverage {
     /// The number of the application's scenarios, if the run's faults are one of them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub scenario_count: Option<NonZeroU64>,
     /// The IDs of the steps that were aimed at a call and hit none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missed_calls: Vec<u32>,
 }
 

@@ -34,17 +34,11 @@ impl fmt::Display for Signature {
 impl Signature {
     /// Returns the distinct signatures in the results of a run of `plan`, in the order of the evidence.
     pub fn from_results(plan: &Plan, results: &Results) -> Vec<Signature> {
-        let new_signature = |checker: &str, anomaly: &str| Signature {
-            system: plan.system_name().to_owned(),
-            checker: checker.into(),
-            anomaly: anomaly.into(),
-        };
-        let mut signatures: Vec<Signature> = Vec::new();
-        let evidence_signatures =
-            results.evidence().map(|(checker, evidence)| new_signature(checker, &evidence.anomaly));
-        for signature in
-            evidence_signatures.chain(results.stuck.iter().map(|_| new_signature(RECOVERY_CHECKER, "stuck")))
-        {
+        let findings = results.evidence().map(|(checker, evidence)| (checker, evidence.anomaly.as_str()));
+        let mut signatures = Vec::new();
+        for (checker, anomaly) in findings.chain(results.stuck.iter().map(|_| (RECOVERY_CHECKER, "stuck"))) {
+            let signature =
+                Signature { system: plan.system_name().to_owned(), checker: checker.into(), anomaly: anomaly.into() };
             if !signatures.contains(&signature) {
                 signatures.push(signature);
             }

@@ -25,22 +25,33 @@ pub struct CommonSources<'r> {
     pub operations: &'r [Operation<'r>],
     /// The operations of the main phase.
     pub main_phase: &'r MainPhase<'r>,
-    fault_effects: &'r [Effect],
-    missing_evidence: Option<Finding>,
+    pub(super) fault_effects: &'r [Effect],
+    pub(super) missing_evidence: Option<Finding>,
 }
 
 impl Sources for CommonSources<'_> {
     fn find(&self, source: Source) -> Vec<Finding> {
-        let CommonSources { case, recording, operations, main_phase, .. } = self;
+        let CommonSources { case, recording, operations, main_phase, fault_effects, .. } = self;
         match source {
             Source::UnsupportedCommands => self.unsupported_commands(),
             Source::StuckNodes => recording.stuck.iter().cloned().map(Finding::Stuck).collect(),
             Source::Consistency => results(self.checker_results.clone()),
-            Source::EarlyEnd => self.early_end(),
-            Source::Invariants => self.broken_invariants(),
+            Source::EarlyEnd => {
+                let verdict = recording.panicked.as_ref().map(early_end_verdict);
+                results(verdict.map(|verdict| CheckerResult { checker: EXIT_CHECKER.into(), verdict }))
+            }
+            // Invariants between nodes must hold only under the faults that the system claims to tolerate. The model
+            // `durable` checks only the clients' history.
+            Source::Invariants if case.has_unclaimed_faults() || case.model() == Some(Model::Durable) => Vec::new(),
+            Source::Invariants => results(recording.contradictions.iter().map(invariants::violation_to_result)),
             Source::Unanswered => results(unanswered::check_unanswered_requests(case, operations)),
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
-            Source::IdleFaults => self.idle_faults(),
+            Source::IdleFaults if fault_effects.is_empty() || fault_effects.iter().any(Effect::is_effective) => {
+                Vec::new()
+            }
+            Source::IdleFaults => {
+                vec![Finding::Vacuous("none of the planned faults affected a message or an operation".to_owned())]
+            }
             Source::MissingEvidence => Vec::from_iter(self.missing_evidence.clone()),
             // The other sources apply only to real programs.
             _ => Vec::new(),
@@ -48,24 +59,7 @@ impl Sources for CommonSources<'_> {
     }
 }
 
-impl<'r> CommonSources<'r> {
-    pub(super) fn new(
-        run: &'r Run<'_>,
-        recording: &'r Recording,
-        checker_results: Vec<CheckerResult>,
-        fault_effects: &'r [Effect],
-    ) -> CommonSources<'r> {
-        CommonSources {
-            case: run.case,
-            recording,
-            checker_results,
-            operations: &run.facts.operations,
-            main_phase: &run.main_phase,
-            fault_effects,
-            missing_evidence: missing_evidence(run),
-        }
-    }
-
+impl CommonSources<'_> {
     /// Such a run is undecided instead of vacuous, because a Rust test ignores a vacuous run if another seed passes.
     fn unsupported_commands(&self) -> Vec<Finding> {
         let commands = &self.recording.contents.annotations.unsupported_redis_commands;
@@ -81,27 +75,6 @@ impl<'r> CommonSources<'r> {
         );
         let verdict = Verdict::Unknown(Cause::Undecided(reason));
         results([CheckerResult { checker: SETUP_CHECKER.into(), verdict }])
-    }
-
-    fn early_end(&self) -> Vec<Finding> {
-        let verdict = self.recording.panicked.as_ref().map(early_end_verdict);
-        results(verdict.map(|verdict| CheckerResult { checker: EXIT_CHECKER.into(), verdict }))
-    }
-
-    /// Invariants between nodes must hold only under the faults that the system claims to tolerate. The model
-    /// `durable` checks only the clients' history.
-    fn broken_invariants(&self) -> Vec<Finding> {
-        if self.case.has_unclaimed_faults() || self.case.model() == Some(Model::Durable) {
-            return Vec::new();
-        }
-        results(self.recording.contradictions.iter().map(invariants::violation_to_result))
-    }
-
-    fn idle_faults(&self) -> Vec<Finding> {
-        if self.fault_effects.is_empty() || self.fault_effects.iter().any(Effect::is_effective) {
-            return Vec::new();
-        }
-        vec![Finding::Vacuous("none of the planned faults affected a message or an operation".to_owned())]
     }
 }
 
@@ -132,15 +105,12 @@ pub(super) fn early_end_verdict(early_end: &EarlyTermination) -> Verdict {
     let mut steps = vec![format!("The panic occurred at {}. The backtrace is in log.txt.", early_end.location)];
     // tokio's own advice would connect the node to the real network.
     if early_end.message.contains("Call `enable_io`") {
-        steps.push(
-            "The code opened a real socket, or used `tokio::signal`. Use the sockets of netsplit's module `drop_in`."
-                .to_owned(),
-        );
-        steps.push(
+        let advice = [
+            "The code opened a real socket, or used `tokio::signal`. Use the sockets of netsplit's module `drop_in`.",
             "If a dependency opened the socket, such as a database driver or a connection pool, the service belongs in \
-             real-program mode: run `netsplit init`, and see tutorial-server.md in the manual."
-                .to_owned(),
-        );
+             real-program mode: run `netsplit init`, and see tutorial-server.md in the manual.",
+        ];
+        steps.extend(advice.map(str::to_owned));
     }
     Verdict::Invalid(vec![Evidence {
         anomaly: "panic".into(),

@@ -9,19 +9,13 @@ use std::time::Duration;
 use netsplit_checker::data::DataType;
 use netsplit_checker::facts::Facts;
 use netsplit_checker::lost_writes::LostWrite;
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 use netsplit_runtime::annotations::storage::{Place, StoredValue};
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::durability::loses_data;
 use crate::plan::case::Case;
 use crate::recording::Recording;
-
-/// A value that was synced to a disk that no later fault has damaged.
-struct SurvivingCopy<'r> {
-    key: &'r str,
-    value: &'r StoredValue,
-}
 
 /// Returns the indexes of the lost writes that have a surviving copy. The result is empty if no disk was lost.
 pub(super) fn find(case: &Case, recording: &Recording, facts: &Facts<'_>) -> BTreeSet<u64> {
@@ -58,7 +52,11 @@ fn last_damage_by_host<'r>(case: &'r Case, recording: &'r Recording) -> BTreeMap
     damaged_until
 }
 
-fn surviving_copies<'r>(recording: &'r Recording, damaged_until: &BTreeMap<&str, Duration>) -> Vec<SurvivingCopy<'r>> {
+/// Returns the keys and the values that were synced to a disk that no later fault has damaged.
+fn surviving_copies<'r>(
+    recording: &'r Recording,
+    damaged_until: &BTreeMap<&str, Duration>,
+) -> Vec<(&'r str, &'r StoredValue)> {
     let storage = &recording.contents.annotations.storage;
 
     let mut copies = Vec::new();
@@ -78,21 +76,20 @@ fn surviving_copies<'r>(recording: &'r Recording, damaged_until: &BTreeMap<&str,
             && !is_damaged
             && let StateChange::Holds(key, _) = &state.says
         {
-            copies.push(SurvivingCopy { key, value });
+            copies.push((&**key, value));
         }
     }
     copies
 }
 
-fn has_copy(loss: &LostWrite<'_>, copies: &[SurvivingCopy<'_>], facts: &Facts<'_>) -> bool {
+fn has_copy(loss: &LostWrite<'_>, copies: &[(&str, &StoredValue)], facts: &Facts<'_>) -> bool {
     // The elements of a set are links with keys of their own.
     let key = loss.write.invocation.key.as_text();
-    let mut values = copies.iter().filter(|copy| key.is_none_or(|key| key == copy.key)).map(|copy| copy.value);
+    let mut values = copies.iter().filter(|(own, _)| key.is_none_or(|key| key == *own)).map(|(_, value)| value);
 
     // Increments all look alike, so any copy with a higher count has a lost increment.
     if facts.schema.data_type == Some(DataType::Counter) {
-        let Outcome::Ok(count) = loss.read.outcome() else { return false };
-        let count = count.as_int().and_then(|count| u64::try_from(count).ok());
+        let count = loss.read.response().and_then(Value::as_int).and_then(|count| u64::try_from(count).ok());
         return count.is_some_and(|count| values.any(|value| value.visits > count));
     }
 
@@ -106,7 +103,7 @@ fn has_copy(loss: &LostWrite<'_>, copies: &[SurvivingCopy<'_>], facts: &Facts<'_
 
 /// The last argument of a compare-and-set is its new value.
 fn written_url<'h>(write: &Operation<'h>) -> Option<&'h str> {
-    let argument: &'h Value = &write.invocation.value;
+    let argument = &write.invocation.value;
     let url = if write.f() == "cas" { argument.as_list()?.last()? } else { argument };
     url.as_text().filter(|_| write.f() != "read")
 }

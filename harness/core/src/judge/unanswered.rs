@@ -23,9 +23,27 @@ pub(super) fn check_unanswered_requests(case: &Case, operations: &[Operation<'_>
         return None;
     }
 
-    let evidence = if is_fault_free(case) { find_unanswered(operations, case.request_timeout()) } else { None };
-    let evidence = evidence.or_else(|| find_failing_quiet_request(case, operations))?;
-    Some(CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
+    let result = if is_fault_free(case) { find_unanswered(operations, case.request_timeout()) } else { None };
+    result.or_else(|| find_failing_quiet_request(case, operations))
+}
+
+/// Returns a violation that blames the first of `requests`.
+pub(super) fn violation(
+    anomaly: &str,
+    requests: &[Operation<'_>],
+    summary: String,
+    steps: Vec<String>,
+) -> CheckerResult {
+    let operations: Vec<u64> = requests.iter().take(10).map(Operation::index).collect();
+    let evidence = Evidence {
+        anomaly: anomaly.into(),
+        summary,
+        culprit: Some(operations[0]),
+        operations,
+        steps,
+        ..Evidence::default()
+    };
+    CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) }
 }
 
 pub(super) fn is_fault_free(case: &Case) -> bool {
@@ -46,56 +64,43 @@ pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
     !operation.completion.is_some_and(is_response) && operation.completion.is_none_or(reached_deadline)
 }
 
-fn find_failing_quiet_request(case: &Case, operations: &[Operation<'_>]) -> Option<Evidence> {
+fn find_failing_quiet_request(case: &Case, operations: &[Operation<'_>]) -> Option<CheckerResult> {
     if case.quiet_requests().is_empty() || case.has_unclaimed_faults() {
         return None;
     }
 
     let attempts = find_unanswered_request(operations)?;
     let first = attempts[0];
-    Some(Evidence {
-        anomaly: "never-answered".into(),
-        summary: format!(
-            "all {} comparable `{}` requests failed while no fault was active. The error of #{} was: {}",
-            attempts.len(),
-            first.f(),
-            first.index(),
-            sanitize(first.completion?.error.as_deref()?, 200)
-        ),
-        operations: attempts.iter().take(10).map(Operation::index).collect(),
-        culprit: Some(first.index()),
-        ..Evidence::default()
-    })
+    let summary = format!(
+        "all {} comparable `{}` requests failed while no fault was active. The error of #{} was: {}",
+        attempts.len(),
+        first.f(),
+        first.index(),
+        sanitize(first.completion?.error.as_deref()?, 200)
+    );
+    Some(violation("never-answered", &attempts, summary, Vec::new()))
 }
 
-fn find_unanswered(operations: &[Operation<'_>], timeout: Duration) -> Option<Evidence> {
+fn find_unanswered(operations: &[Operation<'_>], timeout: Duration) -> Option<CheckerResult> {
     let is_unanswered = |operation: &&Operation<'_>| {
         operation.outcome() == Outcome::Info || operation.f() == "read" && timed_out(operation, timeout)
     };
-    let unanswered_ops: Vec<_> = operations.iter().filter(is_unanswered).collect();
-    let first_unanswered = unanswered_ops.first()?;
-    let (index, op_name) = (first_unanswered.index(), &first_unanswered.invocation.f);
-    let node_suffix =
-        first_unanswered.invocation.node.as_deref().map_or_else(String::new, |node_name| format!(" at {node_name}"));
-    let others_suffix = if unanswered_ops.len() > 1 {
-        format!(" (along with {} more)", unanswered_ops.len() - 1)
-    } else {
-        String::new()
-    };
-    Some(Evidence {
-        anomaly: "unanswered".into(),
-        summary: format!(
-            "request #{index} ({op_name}){node_suffix} went unanswered{others_suffix}, although no fault was injected"
-        ),
-        operations: unanswered_ops.iter().take(10).map(|operation| operation.index()).collect(),
-        culprit: Some(index),
-        steps: vec![
-            format!("The run has no faults, so request #{index}{node_suffix} should have received a response."),
-            "The client timed out, or the connection closed before a response arrived.".to_owned(),
-            "The node either dropped the request or is blocked.".to_owned(),
-        ],
-        ..Evidence::default()
-    })
+    let requests: Vec<_> = operations.iter().filter(is_unanswered).copied().collect();
+    let first = requests.first()?;
+    let index = first.index();
+    let node_suffix = first.invocation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let others_suffix =
+        if requests.len() > 1 { format!(" (along with {} more)", requests.len() - 1) } else { String::new() };
+    let summary = format!(
+        "request #{index} ({}){node_suffix} went unanswered{others_suffix}, although no fault was injected",
+        first.f()
+    );
+    let steps = vec![
+        format!("The run has no faults, so request #{index}{node_suffix} should have received a response."),
+        "The client timed out, or the connection closed before a response arrived.".to_owned(),
+        "The node either dropped the request or is blocked.".to_owned(),
+    ];
+    Some(violation("unanswered", &requests, summary, steps))
 }
 
 #[cfg(test)]

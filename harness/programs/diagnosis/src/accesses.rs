@@ -63,9 +63,10 @@ impl<'h> Accesses<'h> {
     /// Returns pairs of a write and a read that observed it. A counter value above 0 counts as observing an increment.
     pub(super) fn observed_writes(&self) -> impl Iterator<Item = (&Access<'h>, &Access<'h>)> {
         let writes: BTreeMap<_, _> = self.writes.iter().map(|write| ((write.key, write.value), write)).collect();
-        let read_items = self.reads.iter().flat_map(|read_items| {
-            read_items.value.into_iter().flat_map(list_items).map(move |item| (read_items, item))
-        });
+        let read_items = self
+            .reads
+            .iter()
+            .flat_map(|read| read.value.into_iter().flat_map(list_items).map(move |item| (read, item)));
         read_items.filter_map(move |(read, item)| {
             let find_increment = || writes.get(&(read.key, None)).filter(|_| item.as_int() > Some(0));
             Some((*writes.get(&(read.key, Some(item))).or_else(find_increment)?, read))

@@ -122,7 +122,7 @@ impl Activity {
             format!("action {name}: {}{}", parts.join(", "), sample.unwrap_or_default())
         });
         let rule_lines = self.rules.iter().map(|rule| {
-            let evaluations = format_count(usize::try_from(rule.evaluations).unwrap_or(usize::MAX), "evaluation");
+            let evaluations = format_count(rule.evaluations, "evaluation");
             let errors = if rule.errors > 0 { format!(", {} skipped", rule.errors) } else { String::new() };
             let sample = rule.sample.as_deref().map_or_else(|| "no value".to_owned(), code);
             format!("rule \"{}\": {evaluations}{errors}, saw {sample}", rule.name)

@@ -13,7 +13,7 @@ use netsplit_core::config::application::service::RestartPolicy;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{Exit, NodeFailure, Recording, log};
 
-use crate::disturbances::Disturbances;
+use crate::disturbances::{Disturbances, exit_status};
 use crate::exits::may_exit;
 use crate::records::node_errors::{CRASH_ERROR_KIND, describe_crash};
 
@@ -59,10 +59,7 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
             let is_first_exit = !recording.exits.iter().any(|exit| exit.host == *host && exit.at_ms < *at_ms);
             case.start_ms > 0 && is_first_exit || has_responded_since(Duration::ZERO)
         };
-        let exit_statuses = recording.statuses.get(host).into_iter().flatten();
-        let Some(&(_, status)) = exit_statuses.min_by_key(|(exit_time, _)| exit_time.abs_diff(exited_at)) else {
-            continue;
-        };
+        let Some(status) = exit_status(recording, host, exited_at) else { continue };
         let may_rely_on_restart = || {
             may_exit(case, host)
                 || is_restarted_worker(case, recording, host)
@@ -97,7 +94,7 @@ pub fn crashed_services(case: &Case, recording: &Recording) -> BTreeSet<String> 
 
 /// Returns whether `node` has a restart policy and has served no request of a client.
 fn is_restarted_worker(case: &Case, recording: &Recording, node: &str) -> bool {
-    let service = case.plan.cluster.as_ref().and_then(|cluster| cluster.service_definition(node));
+    let service = case.deployment().service(node);
     let has_served =
         || recording.history.events.iter().any(|event| event.node.as_deref() == Some(node) && is_response(event));
     service.is_some_and(|service| service.restart != RestartPolicy::No) && !has_served()

@@ -43,9 +43,9 @@ impl DebugOptions {
 
     /// Returns the names of all files and directories that a run can create directly in [`DebugOptions::out_dir`].
     pub fn output_names(&self) -> Vec<String> {
-        let mut names = Vec::new();
-        names.push(NODES_DIR.to_owned());
-        names.extend(self.traces.file_names());
+        let mut names = vec![NODES_DIR.to_owned()];
+        names.extend(self.traces.captures_packets.then(|| CAPTURE_FILE.to_owned()));
+        names.extend(self.traces.strace_nodes.iter().map(|node| strace_file_name(node)));
         names.push(CORES_DIR.to_owned());
         names
     }
@@ -70,14 +70,6 @@ pub struct TraceOptions {
     pub captures_packets: bool,
     /// The nodes whose system calls are logged.
     pub strace_nodes: BTreeSet<String>,
-}
-
-impl TraceOptions {
-    /// Returns the names of the files that the traces are written to.
-    fn file_names(&self) -> impl Iterator<Item = String> {
-        let capture_file = self.captures_packets.then(|| CAPTURE_FILE.to_owned());
-        capture_file.into_iter().chain(self.strace_nodes.iter().map(|node| strace_file_name(node)))
-    }
 }
 
 /// Returns the name of a node's system call log.

@@ -43,9 +43,7 @@ impl Disturbances {
         });
         let exits = recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms).map(|exit| {
             let at = Duration::from_millis(exit.at_ms);
-            let statuses = recording.statuses.get(&exit.host).into_iter().flatten();
-            let is_clean_exit =
-                statuses.min_by_key(|(time, _)| time.abs_diff(at)).is_some_and(|(_, status)| *status == 0);
+            let is_clean_exit = exit_status(recording, &exit.host, at) == Some(0);
             Disturbance { start: at, end: at, hosts: vec![exit.host.clone()], fault: None, is_clean_exit }
         });
         Disturbances(faults.chain(exits).collect())
@@ -137,11 +135,16 @@ impl Disturbances {
     }
 }
 
+/// Returns the status of the exit on `host` that is closest to `time`.
+pub(super) fn exit_status(recording: &Recording, host: &str, time: Duration) -> Option<i32> {
+    Some(recording.statuses.get(host)?.iter().min_by_key(|(at, _)| at.abs_diff(time))?.1)
+}
+
 /// Returns `host` and the hosts that it connects to, directly or through other hosts.
 fn find_dependencies<'l>(host: &'l str, log: &'l MessageLog) -> BTreeSet<&'l str> {
     let name = |index: u16| &*log.hosts[usize::from(index)];
-    let mut calls = BTreeSet::new();
-    calls.extend(log.messages.iter().filter(|message| message.dialled).map(|message| (message.from, message.to)));
+    let calls: BTreeSet<_> =
+        log.messages.iter().filter(|message| message.dialled).map(|message| (message.from, message.to)).collect();
     let mut hosts = BTreeSet::from([host]);
     while let Some((_, callee)) =
         calls.iter().find(|(from, to)| hosts.contains(name(*from)) && !hosts.contains(name(*to)))

@@ -34,7 +34,7 @@ pub fn find_failure(case: &Case, recording: &Recording, anomaly: &str) -> Option
 
 /// Returns whether the config lists the service of `node` in `recovery.allow_exit`.
 pub(super) fn may_exit(case: &Case, node: &str) -> bool {
-    case.plan.cluster.as_ref().is_some_and(|cluster| {
+    case.deployment().has(|cluster| {
         cluster.application.recovery.as_ref().is_some_and(|settings| cluster.lists_node(&settings.allow_exit, node))
     })
 }
@@ -45,8 +45,8 @@ pub(super) fn may_exit(case: &Case, node: &str) -> bool {
 /// and exiting with an error are both correct.
 pub(super) fn find_successful_exits(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
     let is_harmless = |node: &String| {
-        let service = case.plan.cluster.as_ref().and_then(|cluster| cluster.service_definition(node));
-        may_exit(case, node) || service.is_some_and(|service| service.restart == RestartPolicy::Always)
+        may_exit(case, node)
+            || case.deployment().service(node).is_some_and(|service| service.restart == RestartPolicy::Always)
     };
     let to_failure = |impact: &FaultImpact| {
         Some(NodeFailure {

@@ -70,7 +70,7 @@ fn find_misdirected_request(operations: &[Operation<'_>]) -> Option<String> {
 fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbances) -> Option<String> {
     let found_nothing = |value: &Value| value.is_nil() || value.as_list().is_some_and(<[Value]>::is_empty);
     let mut reads = operations.iter().filter(|operation| operation.f() == "read");
-    if reads.any(|read| matches!(read.outcome(), Outcome::Ok(value) if !found_nothing(value))) {
+    if reads.any(|read| read.response().is_some_and(|value| !found_nothing(value))) {
         return None;
     }
 
@@ -80,7 +80,7 @@ fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbanc
     let mut miss_count = 0;
     for operation in operations {
         let key = &operation.invocation.key;
-        let (Outcome::Ok(_), Some(completion)) = (operation.outcome(), operation.completion) else { continue };
+        let Some(completion) = operation.completion.filter(|_| operation.is_ok()) else { continue };
         if !disturbances.is_undisturbed_until(completion.time) {
             break;
         }

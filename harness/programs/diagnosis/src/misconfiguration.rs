@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::{Kind, Operation, Outcome};
+use netsplit_checker::Operation;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::error_kinds::ErrorKind;
 use netsplit_core::recording::{Recording, log};
@@ -149,7 +149,7 @@ impl RunAnalysis<'_> {
     }
 
     fn diagnose_unobserved_writes(&self) -> Option<String> {
-        let Accesses { reads, .. } = &self.accesses;
+        let reads = &self.accesses.reads;
         if self.accesses.observed_writes().next().is_some() {
             return None;
         }
@@ -158,8 +158,7 @@ impl RunAnalysis<'_> {
                 "no read returned a written value: {error}. Check the `value` key of the read request"
             ));
         }
-        let last_read =
-            reads.iter().rev().find_map(|read| read.operation.completion.filter(|event| event.kind == Kind::Ok))?;
+        let last_read = reads.iter().rev().find_map(|read| read.operation.response())?;
         let advice = if self.has_links {
             "Links keep their first target. If a cache keeps it, set `settle_time` above the cache's lifetime. \
              Otherwise, check the URL of `links.update` and the name of its field that has `{url}`"
@@ -169,7 +168,7 @@ impl RunAnalysis<'_> {
         self.has_observable_writes(MIN_WRITES, |_, _| true).then(|| {
             format!(
                 "no read returned a written value. The last read returned {}. {advice}",
-                sanitize(&last_read.value.to_string(), 100)
+                sanitize(&last_read.to_string(), 100)
             )
         })
     }
@@ -252,8 +251,7 @@ impl RunAnalysis<'_> {
     /// because no fault interfered. Only write-read pairs that match `pair_filter` are considered.
     fn has_observable_writes(&self, min_writes: usize, pair_filter: impl Fn(&Access<'_>, &Access<'_>) -> bool) -> bool {
         let is_observable = |write: &&Access<'_>| {
-            let (Outcome::Ok(_), Some(write_completion)) = (write.operation.outcome(), write.operation.completion)
-            else {
+            let Some(write_completion) = write.operation.completion.filter(|_| write.is_ok()) else {
                 return false;
             };
             let is_later_read = |read: &&Access<'_>| {

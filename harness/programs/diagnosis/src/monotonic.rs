@@ -1,7 +1,7 @@
 //! Checks counters that must never decrease during the lifetime of a node's process, such as Raft's term and commit
 //! index (Ongaro and Ousterhout 2014, figure 2).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_core::judge::CheckerResult;
@@ -15,11 +15,8 @@ type Sample<'r> = (i128, &'r MonotonicReading);
 
 /// Checks that no counter decreased. Returns `None` if there are no readings.
 pub(super) fn check_readings(readings: &[MonotonicReading]) -> Option<CheckerResult> {
-    let counter_names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
     let (mut violations, mut vacuous_reason) = (Vec::new(), None);
-    for name in &counter_names {
-        let counter_readings: Vec<&MonotonicReading> =
-            readings.iter().filter(|reading| reading.name == *name).collect();
+    for (name, counter_readings) in by_counter(readings) {
         let pairs = consecutive_pairs(&counter_readings);
         if pairs.is_empty() {
             let error = counter_readings.iter().rev().find_map(|reading| reading.answer.as_ref().err());
@@ -31,16 +28,22 @@ pub(super) fn check_readings(readings: &[MonotonicReading]) -> Option<CheckerRes
     }
     let verdict =
         if violations.is_empty() { Verdict::Valid { vacuous: vacuous_reason } } else { Verdict::Invalid(violations) };
-    (!counter_names.is_empty()).then(|| CheckerResult { checker: CHECKER_NAME.into(), verdict })
+    (!readings.is_empty()).then(|| CheckerResult { checker: CHECKER_NAME.into(), verdict })
 }
 
 /// Returns the reading that shows the decrease in `evidence`.
 pub(super) fn find_decrease<'r>(readings: &'r [MonotonicReading], evidence: &Evidence) -> Option<&'r MonotonicReading> {
-    let counter_names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
-    let pairs_of =
-        |name| consecutive_pairs(&readings.iter().filter(|reading| reading.name == name).collect::<Vec<_>>());
-    let mut decreases = counter_names.into_iter().flat_map(pairs_of).filter(|[before, after]| after.0 < before.0);
+    let pairs = by_counter(readings).into_values().flat_map(|readings| consecutive_pairs(&readings));
+    let mut decreases = pairs.filter(|[before, after]| after.0 < before.0);
     decreases.find(|pair| decrease_evidence(*pair) == *evidence).map(|[_, (_, reading)]| reading)
+}
+
+fn by_counter(readings: &[MonotonicReading]) -> BTreeMap<&str, Vec<&MonotonicReading>> {
+    let mut counters: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for reading in readings {
+        counters.entry(reading.name.as_str()).or_default().push(reading);
+    }
+    counters
 }
 
 /// Returns each pair of consecutive values that were reported by the same process.

@@ -4,6 +4,7 @@
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_core::judge::CheckerResult;
 use netsplit_core::recording::{NodeFailure, format_timestamp, log};
+use netsplit_core::text::format_count;
 
 use crate::records::node_errors::CRASH_ERROR_KIND;
 use crate::stack_trace::{LOG_DELAY, StackTrace, looks_like_error};
@@ -25,13 +26,11 @@ const ERROR_SEARCH_LINES: usize = 80;
 const MAX_LINE_CHARS: usize = 300;
 
 /// Returns an invalid verdict with one piece of evidence per kind of error, or `None` if `errors` is empty.
-pub(super) fn to_checker_result(errors: &[&NodeFailure], run_log: &str) -> Option<CheckerResult> {
-    let mut seen_kinds: Vec<&str> = Vec::new();
-    let mut evidence = Vec::new();
+pub(super) fn to_checker_result(errors: &[NodeFailure], run_log: &str) -> Option<CheckerResult> {
+    let mut evidence: Vec<Evidence> = Vec::new();
     for error in errors {
-        let other_node_count = errors.iter().filter(|other_error| other_error.kind == error.kind).count() - 1;
-        if !seen_kinds.contains(&error.kind) {
-            seen_kinds.push(error.kind);
+        if evidence.iter().all(|earlier| earlier.anomaly != error.kind) {
+            let other_node_count = errors.iter().filter(|other| other.kind == error.kind).count() - 1;
             evidence.push(build_evidence(error, other_node_count, run_log));
         }
     }
@@ -42,10 +41,7 @@ fn build_evidence(error: &NodeFailure, other_node_count: usize, run_log: &str) -
     let NodeFailure { at: time, node, kind, text } = error;
     let mut steps = vec![format!("This happened on {node} at {}.", format_timestamp(*time))];
     if other_node_count > 0 {
-        steps.push(format!(
-            "The same happened on {other_node_count} other {}.",
-            if other_node_count == 1 { "node" } else { "nodes" }
-        ));
+        steps.push(format!("The same happened on {}.", format_count(other_node_count, "other node")));
     }
     let log_cutoff_time = *time + LOG_DELAY;
     let log_lines: Vec<&str> = log::parse_lines(run_log)

@@ -53,35 +53,63 @@ impl Sources for ProgramSources<'_> {
         let ProgramSources { case, recording, ref actions, .. } = *self;
         let operations = self.common.operations;
         let mut findings = match source {
-            Source::FatalProtocolError => fatal_protocol_error(self),
-            Source::ProtocolErrors => {
-                results(node_errors::to_checker_result(&Vec::from_iter(&recording.mistakes), &recording.log))
-            }
+            Source::FatalProtocolError => results(fatal_protocol_error(case, recording)),
+            Source::ProtocolErrors => results(node_errors::to_checker_result(&recording.mistakes, &recording.log)),
             Source::RuleMistake => Vec::from_iter(checks::find_misconfiguration(recording).map(Finding::Misconfigured)),
             Source::OversizedResponse => {
                 self.report_mistake(|| misconfiguration::find_oversized_response(case, recording, operations))
             }
             Source::ConfigMistake => config_mistake(self),
-            Source::SilentNodes => silent_nodes(self),
-            Source::Consistency => consistency(self),
-            Source::Monotonic => results(monotonic::check_readings(&recording.readings)),
-            Source::Crashes => crashed_programs(self),
-            Source::CrashLoops => self.report_exits(&self.crash_loops),
-            Source::DeadActions => {
-                Vec::from_iter(actions.as_ref().and_then(ActionOutcomes::find_dead_action).map(Finding::Doubt))
+            Source::SilentNodes => {
+                let reason = no_success_reason(case, recording);
+                Vec::from_iter(reason.map(|reason| Finding::NeverWorked(self.with_diagnosis(&reason))))
             }
-            Source::Rules => rules(self),
-            Source::Recovery => recovery(self),
-            Source::StoppedServices => stopped_services(self),
+            Source::Consistency => {
+                let is_backlog = |result| self.recovery.as_ref().is_some_and(|recovery| recovery.explains(result));
+                results(self.common.checker_results.iter().filter(|result| !is_backlog(result)).cloned())
+            }
+            Source::Monotonic => results(monotonic::check_readings(&recording.readings)),
+            Source::Crashes | Source::StoppedServices if !self.settings.checks_exits || case.has_unclaimed_faults() => {
+                Vec::new()
+            }
+            Source::Crashes => {
+                let failures = [crashes::find_crashes(case, recording), exits::find_successful_exits(case, recording)];
+                self.report_exits(&failures.concat())
+            }
+            Source::CrashLoops => self.report_exits(&self.crash_loops),
+            Source::DeadActions => doubts(actions.as_ref().and_then(ActionOutcomes::find_dead_action)),
+            Source::Rules => results(checks::check_records(
+                recording,
+                operations,
+                &Logins::from_plan(case),
+                !case.schedule.is_empty(),
+            )),
+            Source::Recovery => match &self.recovery {
+                Some(analysis) => [results(analysis.to_result()), doubts(analysis.inconclusive_reason())].concat(),
+                None => Vec::new(),
+            },
+            Source::StoppedServices => {
+                let stopped = exits::find_stopped_services(case, recording);
+                [self.report_exits(&stopped.failures), doubts(stopped.doubts)].concat()
+            }
             Source::ServerErrors => results(crate::server_errors::check(case, recording, operations, actions.as_ref())),
-            Source::IdleFaults => idle_faults(self),
-            Source::FailingActions => failing_actions(self),
+            // A default scenario or a drill whose target happens to be idle still tests as much as it does without faults.
+            Source::IdleFaults if case.nemesis == APPLICATION.name || drills::find(&case.nemesis).is_some() => {
+                Vec::new()
+            }
+            Source::IdleFaults if !self.settings.requires_effective_fault => Vec::new(),
+            Source::FailingActions => doubts(match actions {
+                Some(actions) => actions.inconclusive_reason(),
+                None if self.settings.diagnoses_config => find_dead_request(&self.common.main_phase.operations),
+                None => None,
+            }),
             Source::UnsupportedCommands
             | Source::StuckNodes
             | Source::EarlyEnd
             | Source::Invariants
             | Source::Unanswered
             | Source::Timeouts
+            | Source::IdleFaults
             | Source::MissingEvidence => self.common.find(source),
         };
         self.add_message_details(&mut findings);
@@ -124,31 +152,26 @@ impl<'r> ProgramSources<'r> {
 
     fn report_mistake(&self, find_reason: impl FnOnce() -> Option<String>) -> Vec<Finding> {
         // The requests of an `api` are netsplit's own, so only the server can be wrong.
-        let has_api = self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.api.is_some());
+        let has_api = self.case.deployment().application().api.is_some();
         let reason = (self.settings.diagnoses_config && !has_api).then(find_reason).flatten();
         Vec::from_iter(reason.map(|reason| Finding::Misconfigured(self.with_diagnosis(&reason))))
     }
 
     fn report_exits(&self, failures: &[NodeFailure]) -> Vec<Finding> {
-        let result = node_errors::to_checker_result(&Vec::from_iter(failures), &self.recording.log);
+        let result = node_errors::to_checker_result(failures, &self.recording.log);
         results(result.map(|mut result| {
             actions::add_open_actions(&mut result, &failures[0], self.common.operations);
             CheckerResult { checker: EXIT_CHECKER.into(), ..result }
         }))
     }
-
-    fn must_keep_running(&self) -> bool {
-        self.settings.checks_exits && !self.case.has_unclaimed_faults()
-    }
 }
 
 /// Reports a protocol error that ended the run, together with the earlier protocol errors.
-fn fatal_protocol_error(ProgramSources { case, recording, .. }: &ProgramSources<'_>) -> Vec<Finding> {
-    results(recording.panicked.as_ref().and_then(|panic| {
-        let fatal_error = case.node_kind().message_protocol()?.node_error(panic, recording.simulated)?;
-        let errors: Vec<&NodeFailure> = std::iter::once(&fatal_error).chain(&recording.mistakes).collect();
-        node_errors::to_checker_result(&errors, &recording.log)
-    }))
+fn fatal_protocol_error(case: &Case, recording: &Recording) -> Option<CheckerResult> {
+    let panic = recording.panicked.as_ref()?;
+    let mut errors = vec![case.node_kind().message_protocol()?.node_error(panic, recording.simulated)?];
+    errors.extend_from_slice(&recording.mistakes);
+    node_errors::to_checker_result(&errors, &recording.log)
 }
 
 fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
@@ -162,63 +185,8 @@ fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
     })
 }
 
-fn silent_nodes(run: &ProgramSources<'_>) -> Vec<Finding> {
-    let reason = no_success_reason(run.case, run.recording);
-    Vec::from_iter(reason.map(|reason| Finding::NeverWorked(run.with_diagnosis(&reason))))
-}
-
-fn consistency(run: &ProgramSources<'_>) -> Vec<Finding> {
-    let is_backlog = |result| run.recovery.as_ref().is_some_and(|recovery| recovery.explains(result));
-    results(run.common.checker_results.iter().filter(|result| !is_backlog(result)).cloned())
-}
-
-fn crashed_programs(run: &ProgramSources<'_>) -> Vec<Finding> {
-    if !run.must_keep_running() {
-        return Vec::new();
-    }
-    let mut failures = crashes::find_crashes(run.case, run.recording);
-    failures.extend(exits::find_successful_exits(run.case, run.recording));
-    run.report_exits(&failures)
-}
-
-fn stopped_services(run: &ProgramSources<'_>) -> Vec<Finding> {
-    if !run.must_keep_running() {
-        return Vec::new();
-    }
-    let stopped = exits::find_stopped_services(run.case, run.recording);
-    let mut findings = run.report_exits(&stopped.failures);
-    findings.extend(stopped.doubts.into_iter().map(Finding::Doubt));
-    findings
-}
-
-fn rules(run: &ProgramSources<'_>) -> Vec<Finding> {
-    let logins = Logins::from_plan(run.case);
-    results(checks::check_records(run.recording, run.common.operations, &logins, !run.case.schedule.is_empty()))
-}
-
-fn recovery(run: &ProgramSources<'_>) -> Vec<Finding> {
-    let Some(analysis) = &run.recovery else { return Vec::new() };
-    let mut findings = results(analysis.to_result());
-    findings.extend(analysis.inconclusive_reason().map(Finding::Doubt));
-    findings
-}
-
-fn idle_faults(run: &ProgramSources<'_>) -> Vec<Finding> {
-    // A default scenario or a drill whose target happens to be idle still tests as much as it does without faults.
-    let is_planned = run.case.nemesis == APPLICATION.name || drills::find(&run.case.nemesis).is_some();
-    if is_planned || !run.settings.requires_effective_fault {
-        return Vec::new();
-    }
-    run.common.find(Source::IdleFaults)
-}
-
-fn failing_actions(run: &ProgramSources<'_>) -> Vec<Finding> {
-    let reason = match &run.actions {
-        Some(actions) => actions.inconclusive_reason(),
-        None if run.settings.diagnoses_config => find_dead_request(&run.common.main_phase.operations),
-        None => None,
-    };
-    Vec::from_iter(reason.map(Finding::Doubt))
+fn doubts(reasons: impl IntoIterator<Item = String>) -> Vec<Finding> {
+    reasons.into_iter().map(Finding::Doubt).collect()
 }
 
 /// Returns a reason if no request to an external server succeeded. Such a run proves nothing, because the server may be

@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Evidence, Kind, Operation, Verdict};
+use netsplit_checker::{Evidence, Kind, Operation};
 use netsplit_core::config::application::database_client;
 use netsplit_core::judge::signature::{RECOVERY_CHECKER, Signature};
 use netsplit_core::judge::{Results, invariants};
@@ -17,7 +17,6 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::to_millis;
 use netsplit_core::recording::Recording;
 use netsplit_core::untrusted::shell_quote;
-use netsplit_runtime::node::monitor::Violation;
 
 use crate::records::checks::CheckKind;
 use crate::records::crashes::ProgramCrash;
@@ -157,11 +156,8 @@ impl Run<'_> {
         if let Some(mistake) = self.recording.mistakes.iter().find(|mistake| mistake.kind == evidence.anomaly) {
             return after(mistake.at, &mistake.node);
         }
-        let is_reported = |violation: &&Violation| {
-            let result = invariants::violation_to_result(violation);
-            matches!(result.verdict, Verdict::Invalid(all_evidence) if all_evidence.contains(evidence))
-        };
-        let violation = self.recording.contradictions.iter().find(is_reported)?;
+        let mut violations = self.recording.contradictions.iter();
+        let violation = violations.find(|own| invariants::violation_to_result(own).evidence().contains(evidence))?;
         after(violation.second.at.max(violation.first.at), &violation.second.node)
     }
 

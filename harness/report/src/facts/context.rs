@@ -1,7 +1,6 @@
 //! The data that a report is generated from, including the run's operations by index.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -12,9 +11,9 @@ use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::logins::Logins;
 use netsplit_nemesis::Step;
-use netsplit_runtime::annotations::ProtocolEvent;
 use netsplit_runtime::annotations::failures::FailureReason;
 use netsplit_runtime::annotations::storage::StorageLog;
+use netsplit_runtime::annotations::{Annotations, ProtocolEvent};
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::causes::Parents;
 
@@ -55,8 +54,6 @@ pub struct ReportContext<'a> {
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
     pub end: Duration,
-    /// Maps the history index of each invocation to the position of its operation in `operations`.
-    positions_by_index: BTreeMap<u64, usize>,
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
     miss: OnceCell<Option<Miss>>,
@@ -68,8 +65,6 @@ impl<'a> ReportContext<'a> {
         let history = &report.recording.history;
         // If the history cannot be paired, the verdict reports that error and the report shows no operations.
         let operations = history.operations().unwrap_or_default();
-        let positions_by_index =
-            operations.iter().enumerate().map(|(position, operation)| (operation.index(), position)).collect();
         let last_event_time = history.events.iter().map(|event| event.time).max().unwrap_or_default();
         ReportContext {
             case: report.case,
@@ -84,7 +79,6 @@ impl<'a> ReportContext<'a> {
             recovered_analysis: OnceCell::new(),
             operations,
             end: last_event_time.max(report.results.simulated),
-            positions_by_index,
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
             miss: OnceCell::new(),
@@ -169,9 +163,10 @@ impl<'a> ReportContext<'a> {
         self.counterexample()?.1.culprit
     }
 
-    /// Returns the operation whose invocation has this history index.
-    pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
-        self.positions_by_index.get(&index).map(|&position| &self.operations[position])
+    /// Returns the operation whose invocation has this history index, if an index is given.
+    pub(crate) fn operation(&self, index: impl Into<Option<u64>>) -> Option<&Operation<'a>> {
+        let position = self.operations.binary_search_by_key(&index.into()?, Operation::index).ok()?;
+        Some(&self.operations[position])
     }
 
     /// Returns the operations with these indexes.
@@ -184,21 +179,26 @@ impl<'a> ReportContext<'a> {
         self.case.schedule.iter().find(|step| step.id == id)
     }
 
+    /// Returns the annotations that the nodes and the simulation recorded.
+    pub(crate) fn annotations(&self) -> &'a Annotations {
+        &self.recording.contents.annotations
+    }
+
     /// Returns what the nodes reported about their stored data.
     pub(crate) fn storage(&self) -> &'a StorageLog {
-        &self.recording.contents.annotations.storage
+        &self.annotations().storage
     }
 
     /// Returns the end of the anomalous operation, or else the end of the run.
     pub(crate) fn culprit_end_time(&self) -> Duration {
-        self.culprit().and_then(|index| self.operation(index)).map_or(self.end, |culprit| self.end_time(culprit))
+        self.operation(self.culprit()).map_or(self.end, |culprit| self.end_time(culprit))
     }
 
     /// Returns the latest time at which `operation` can take effect. This is the end of the run if the operation never
     /// completed or has an unknown outcome.
     pub(crate) fn end_time(&self, operation: &Operation<'_>) -> Duration {
         match operation.completion {
-            Some(event) if !matches!(operation.outcome(), Outcome::Info) => event.time,
+            Some(event) if operation.outcome() != Outcome::Info => event.time,
             _ => self.end,
         }
     }
@@ -211,17 +211,17 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the recorded reason for an error in the history, and the part of the error that it explains.
     pub fn failure_reason(&self, error: &str) -> Option<(&'a str, &'a FailureReason)> {
-        self.recording.contents.annotations.failure_reasons.find(error)
+        self.annotations().failure_reasons.find(error)
     }
 
     /// Returns the parents of the state with this index in the recording.
     pub(crate) fn parents_of_state(&self, index: usize) -> Parents {
-        self.recording.contents.annotations.causes.states.get(index).copied().unwrap_or_default()
+        self.annotations().causes.states.get(index).copied().unwrap_or_default()
     }
 
     /// Returns the protocol steps that the nodes reported, each with its parents.
     pub(crate) fn protocol_steps(&self) -> impl Iterator<Item = (&'a ProtocolEvent, Parents)> + use<'a> {
-        let annotations = &self.recording.contents.annotations;
+        let annotations = self.annotations();
         let parents = |index: usize| annotations.causes.steps.get(index).copied().unwrap_or_default();
         annotations.protocol_events.iter().enumerate().map(move |(index, event)| (event, parents(index)))
     }

@@ -78,8 +78,7 @@ fn with_more_time(context: &ReportContext<'_>, mut case: Case) -> Option<Case> {
 /// Adds what shrinking has removed, and a verdict needs: the creates, writes before the faults, and final reads. Returns
 /// `None` if the case has been given them before.
 fn with_evidence(context: &ReportContext<'_>, case: Case) -> Option<Case> {
-    let count = |case: &Case| case.scripts.iter().map(Vec::len).sum::<usize>();
-    if count(&case) > count(context.case) {
+    if case.scripts.iter().flatten().count() > context.case.scripts.iter().flatten().count() {
         return None;
     }
 
@@ -147,9 +146,10 @@ impl Control {
 
 /// Compares the successful operations of the counterexample with their repetitions.
 fn find_price(pairs: &[(&Operation<'_>, Option<&Operation<'_>>)]) -> Price {
-    let newly = |is_match: fn(&Operation<'_>) -> bool| -> Option<Vec<u64>> {
+    let newly = |is_match: fn(&Operation<'_>) -> bool| {
         let changed = pairs.iter().filter(|(original, repeated)| !is_match(original) && repeated.is_some_and(is_match));
-        Some(changed.map(|(original, _)| original.index()).collect::<Vec<_>>()).filter(|indexes| !indexes.is_empty())
+        let indexes: Vec<u64> = changed.map(|(original, _)| original.index()).collect();
+        (!indexes.is_empty()).then_some(indexes)
     };
     if let Some(price) =
         newly(|operation| !operation.is_ok()).map(Price::Unavailable).or(newly(only_observes).map(Price::Refused))

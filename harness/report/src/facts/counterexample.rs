@@ -9,7 +9,7 @@ use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::context::ReportContext;
-use crate::judge::invariants;
+use crate::judge::invariants::violation_to_result;
 
 /// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
 pub(crate) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Finding> {
@@ -22,10 +22,11 @@ pub(crate) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evide
 
 /// Returns the contradiction between nodes that `evidence` describes, if it describes one.
 pub(crate) fn find_violation<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<&'r Violation> {
-    context.recording.contradictions.iter().find(|violation| {
-        let verdict = invariants::violation_to_result(violation).verdict;
-        matches!(verdict, netsplit_checker::Verdict::Invalid(all) if all.iter().any(|own| own.summary == evidence.summary))
-    })
+    context
+        .recording
+        .contradictions
+        .iter()
+        .find(|violation| violation_to_result(violation).evidence().iter().any(|own| own.summary == evidence.summary))
 }
 
 /// Returns the operations that `evidence` lists, its anomalous operation, and the supporting operations of its finding.

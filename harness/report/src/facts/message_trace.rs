@@ -12,11 +12,11 @@ use netsplit_diagnosis::protocol_decoders::ConnectionDecoders;
 use netsplit_nemesis::Step;
 use netsplit_platform::tcp_timers::MIN_RTO;
 use netsplit_runtime::causes::UnsentRequest;
-use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use netsplit_runtime::net::message_text;
 
 use super::context::ReportContext;
+use crate::plan::CLIENTS;
 use crate::recording::Recording;
 
 /// The delivery outcome of a message.
@@ -51,6 +51,9 @@ pub struct TracedMessage<'a> {
     pub from: u16,
     /// The receiver, as an index into the recording's host list.
     pub to: u16,
+    /// The names of `from` and `to`.
+    pub(crate) sender: &'a str,
+    pub(crate) receiver: &'a str,
     /// The time at which the message was sent.
     pub sent_at: Duration,
     /// The delivery outcome.
@@ -80,6 +83,10 @@ impl TracedMessage<'_> {
     /// Returns whether this entry is a connection attempt.
     pub fn is_connection_attempt(&self) -> bool {
         self.size_bytes == 0
+    }
+
+    pub(crate) fn involves_clients(&self) -> bool {
+        [self.sender, self.receiver].contains(&CLIENTS)
     }
 
     /// Returns the text of the message if it mentions any of the search terms.
@@ -178,9 +185,8 @@ pub fn trace_messages<'a>(
     context: &ReportContext<'a>,
     should_include: impl Fn(Duration, Option<Duration>) -> bool,
 ) -> Vec<TracedMessage<'a>> {
-    let Recording { record, contents, .. } = context.recording;
-    let mut traced_messages = match_deliveries(&record.messages, contents);
-    traced_messages.retain(|traced_message| should_include(traced_message.sent_at, traced_message.arrival_time()));
+    let mut traced_messages = match_deliveries(context);
+    traced_messages.retain(|message| should_include(message.sent_at, message.arrival_time()));
     for message in &mut traced_messages {
         message.stopped_by = find_stop(context, message);
         message.outcome = classify_outcome(context, message);
@@ -194,6 +200,8 @@ pub(crate) fn trace_unsent<'a>(context: &ReportContext<'a>, request: &'a UnsentR
     let mut message = TracedMessage {
         from: index(&request.from)?,
         to: index(&request.to)?,
+        sender: &request.from,
+        receiver: &request.to,
         sent_at: request.at,
         outcome: DeliveryOutcome::Unread,
         stopped_by: None,
@@ -210,15 +218,18 @@ pub(crate) fn trace_unsent<'a>(context: &ReportContext<'a>, request: &'a UnsentR
 
 /// Matches sends with deliveries and returns one entry per message. The outcomes do not take the fault schedule into
 /// account yet.
-fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) -> Vec<TracedMessage<'a>> {
-    let mut traced_messages: Vec<TracedMessage<'_>> = Vec::new();
+fn match_deliveries<'a>(context: &ReportContext<'a>) -> Vec<TracedMessage<'a>> {
+    let Recording { record, contents, .. } = context.recording;
+    let mut traced_messages = Vec::new();
     let mut in_flight: BTreeMap<(u16, u16, u16, bool), InFlightQueue> = BTreeMap::new();
     let mut readers = ConnectionDecoders::default();
-    for (position, (message, content)) in contents.pair_with_prefixes(messages).enumerate() {
+    for (position, (message, content)) in contents.pair_with_prefixes(&record.messages).enumerate() {
         let connection = (message.from, message.to, message.port, message.dialled);
         let traced_message = TracedMessage {
             from: message.from,
             to: message.to,
+            sender: host_name(context, message.from),
+            receiver: host_name(context, message.to),
             sent_at: message.time(),
             outcome: DeliveryOutcome::Unread,
             stopped_by: None,
@@ -266,24 +277,27 @@ fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, messages: &mut 
 }
 
 /// Determines the delivery outcome of a message, taking the fault schedule into account.
-fn classify_outcome(context: &ReportContext<'_>, traced_message: &TracedMessage<'_>) -> DeliveryOutcome {
-    let expected_arrival = traced_message.sent_at + latency(context, traced_message.from, traced_message.to);
-    let is_stopped = traced_message.stopped_by.is_some();
-    match traced_message.arrival_time() {
+fn classify_outcome(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> DeliveryOutcome {
+    let is_stopped = message.stopped_by.is_some();
+    match message.arrival_time() {
         Some(at) if is_stopped => DeliveryOutcome::Delayed(at),
         Some(at) => DeliveryOutcome::Arrived(at),
         None if is_stopped => DeliveryOutcome::Lost,
         // The log does not record whether a connection attempt succeeded. No fault blocked this attempt, so it
         // succeeded.
-        None if traced_message.is_connection_attempt() => DeliveryOutcome::Arrived(expected_arrival),
+        None if message.is_connection_attempt() => DeliveryOutcome::Arrived(due_time(context, message)),
         None => DeliveryOutcome::Unread,
     }
 }
 
+/// Returns the time at which the latency of its link lets a message arrive.
+fn due_time(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Duration {
+    message.sent_at + latency(context, message.from, message.to)
+}
+
 /// Returns whether a message arrived much later than the latency of its link allows.
 pub(crate) fn is_late(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> bool {
-    let expected_arrival = message.sent_at + latency(context, message.from, message.to);
-    message.arrival_time().is_some_and(|at| at > expected_arrival + DELAY_TOLERANCE)
+    message.arrival_time().is_some_and(|at| at > due_time(context, message) + DELAY_TOLERANCE)
 }
 
 /// Returns the one-way latency between two hosts.
@@ -303,19 +317,16 @@ fn find_stop(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option
         return None;
     }
 
-    let receiver = host_name(context, message.to);
     // The log does not show whether a connection attempt was still on its way.
-    let transit_time =
-        if message.is_connection_attempt() { Duration::ZERO } else { latency(context, message.from, message.to) };
-    let due_time = message.sent_at + transit_time;
+    let due_time = if message.is_connection_attempt() { message.sent_at } else { due_time(context, message) };
     let is_in_the_way = |period: &Range<Duration>| {
         period.start <= due_time
             && message.sent_at < period.end
             && message.arrival_time().is_none_or(|at| period.end <= at)
     };
 
-    let partitions = blockages(context, host_name(context, message.from), receiver).iter();
-    let mut faults = partitions.map(|period| ("partition", period.clone())).chain(downtimes(context, receiver));
+    let partitions = blockages(context, message.sender, message.receiver).iter();
+    let mut faults = partitions.map(|period| ("partition", period.clone())).chain(downtimes(context, message.receiver));
     match faults.find(|(_, period)| is_in_the_way(period)) {
         Some((family, period)) => Some(Stop { family, at: period.start.max(message.sent_at), until: period.end }),
         None => find_packet_loss(context, message),
@@ -325,21 +336,20 @@ fn find_stop(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option
 /// Returns the packet loss that a late or missing message waited for: of its own segment, of one just before it, or of the
 /// SYN-ACK of its connection attempt.
 fn find_packet_loss(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option<Stop> {
-    let segments = &context.recording.contents.annotations.causes.lost_segments;
+    let segments = &context.annotations().causes.lost_segments;
     let was_lost = |link: (&str, &str), connection, sent_at: RangeInclusive<Duration>| {
         let start = segments.partition_point(|segment| segment.at < *sent_at.start());
         let mut candidates = segments[start..].iter().take_while(|segment| segment.at <= *sent_at.end());
         candidates.any(|segment| segment.connection == connection && (&*segment.from, &*segment.to) == link)
     };
 
-    let sender = host_name(context, message.from);
-    let receiver = host_name(context, message.to);
+    let TracedMessage { sender, receiver, .. } = *message;
     let lookback = if message.is_connection_attempt() { Duration::ZERO } else { MIN_RTO };
     let own_times = message.sent_at.saturating_sub(lookback)..=message.sent_at;
 
     // The receiver responds to a SYN in the tick in which it arrives.
-    let tick = Duration::from_millis(context.case.tick_ms);
-    let due_time = message.sent_at + latency(context, message.from, message.to);
+    let tick = context.case.tick();
+    let due_time = due_time(context, message);
     let has_lost_syn_ack = message.connection == (0, true)
         && was_lost((receiver, sender), (0, false), due_time.saturating_sub(tick)..=due_time + tick);
     if !has_lost_syn_ack && !was_lost((sender, receiver), message.connection, own_times) {
@@ -352,8 +362,7 @@ fn find_packet_loss(context: &ReportContext<'_>, message: &TracedMessage<'_>) ->
 
 /// Returns the periods in which the nemesis blocked the link from `sender` to `receiver`.
 pub(crate) fn blockages<'r>(context: &ReportContext<'r>, sender: &str, receiver: &str) -> &'r [Range<Duration>] {
-    let blockages = &context.recording.contents.annotations.causes.blockages;
-    blockages.get(&(sender.to_owned(), receiver.to_owned())).map_or(&[], Vec::as_slice)
+    context.annotations().causes.blockages.get(&(sender.to_owned(), receiver.to_owned())).map_or(&[], Vec::as_slice)
 }
 
 /// Returns the periods in which a fault kept the process of `host` stopped, each with the family of the fault.
@@ -377,6 +386,13 @@ pub(crate) fn downtimes(
 pub fn target_hosts(context: &ReportContext<'_>, step: &Step) -> Vec<String> {
     let impact = context.recording.impacts.get(&step.id);
     impact.map_or_else(|| step.fault.resolve_targets(None), |impact| impact.hosts.clone())
+}
+
+/// Returns whether a fault blocks a link of `node` in either direction.
+pub(crate) fn cuts_off(context: &ReportContext<'_>, step: &Step, node: &str) -> bool {
+    let targets = target_hosts(context, step);
+    let is_cut = |peer: &String| step.fault.blocks(&targets, node, peer) || step.fault.blocks(&targets, peer, node);
+    context.case.cluster().hosts_with_clients().iter().any(is_cut)
 }
 
 /// Returns the name of the host with this index.

@@ -60,11 +60,7 @@ impl OrderChecker {
         operations: &[&Operation<'_>],
         culprit: Option<u64>,
     ) -> Option<LegalOrder> {
-        let may_have_effect = |operation: &&Operation<'_>| match operation.outcome() {
-            Outcome::Ok(_) => true,
-            Outcome::Info => !is_read(operation),
-            Outcome::Fail => false,
-        };
+        let may_have_effect = |own: &&Operation<'_>| own.is_ok() || own.outcome() == Outcome::Info && !is_read(own);
         let operations: Vec<&Operation<'_>> = operations.iter().copied().filter(may_have_effect).collect();
         let ok_count = |order: &[&Operation<'_>]| order.iter().filter(|operation| operation.is_ok()).count();
 

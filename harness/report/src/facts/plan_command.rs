@@ -24,20 +24,19 @@ pub(crate) enum CommandMatch {
 /// Returns `None` if the plan, which is untrusted input, names nemeses that no command accepts.
 pub(crate) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
     let nemeses = case.registry.parse_nemesis_list(&case.nemesis).ok()?;
-    let nemeses: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
+    let nemesis_list = nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+");
     let config = infer_config(case);
     let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
     let run_size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
     let node_kind = case.node_kind();
-    let selection = RunSelection { load_params: run_size, nemesis: &nemeses.join("+"), seeds };
+    let selection = RunSelection { load_params: run_size, nemesis: &nemesis_list, seeds };
     if let Some(command_line) = node_kind.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
         return Some((command_match, command_line));
     }
-    let base_command =
-        format!("run {} --workload {} --nemesis {}", case.system_flags(system), case.workload.name, nemeses.join("+"));
-    let launcher = Launcher::for_system(system);
     let flags = config.map(|config| config.non_default_flags(&case.registry)).unwrap_or_default();
-    Some((command_match, launcher.run_command(&format!("{base_command}{flags}"), seeds)))
+    let command =
+        format!("run {} --workload {} --nemesis {nemesis_list}{flags}", case.system_flags(system), case.workload.name);
+    Some((command_match, Launcher::for_system(system).run_command(&command, seeds)))
 }
 
 /// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
@@ -59,20 +58,17 @@ fn infer_config(case: &Case) -> Option<Config> {
         core: !case.dead.is_empty(),
         latency: infer_latency(case),
     };
+
+    let (_, seed_rate) = default_load(&case.registry, case.system, case.seed, &case.nemesis);
+    let chosen_rate = choose_config(&case.registry, case.system, case.seed, &Given::default(), &config).rate;
+    let average_rate = u32::try_from(case.scripts.iter().flatten().count() as u64 * 1000 / length_ms).ok()?;
     // Gaps between operations are rounded to whole microseconds, so the plan may have one more operation than the rate
     // implies.
-    let with_lower_rate = Config { rate: rate_for(gap_count.saturating_sub(1))?, ..config.clone() };
-    let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
-    let (_, seed_rate) = default_load(&case.registry, case.system, case.seed, &case.nemesis);
-    let with_seed_load = Config { rate: seed_rate, ..config.clone() };
-    let chosen = choose_config(&case.registry, case.system, case.seed, &Given::default(), &config);
-    let with_chosen_load = Config { rate: chosen.rate, ..config.clone() };
-    let total_operations = case.scripts.iter().map(Vec::len).sum::<usize>() as u64;
-    let with_average_rate = Config { rate: u32::try_from(total_operations * 1000 / length_ms).ok()?, ..config.clone() };
-    let with_unclaimed_faults = |config: &Config| Config { beyond: !case.swarm.is_empty(), ..config.clone() };
-    let candidates = [with_default_rate, with_seed_load, with_chosen_load, with_average_rate, config, with_lower_rate];
-    let unclaimed_candidates = candidates.each_ref().map(with_unclaimed_faults);
-    candidates.into_iter().chain(unclaimed_candidates).find(|config| {
+    let lower_rate = rate_for(gap_count.saturating_sub(1))?;
+    let rates = [Config::default().rate, seed_rate, chosen_rate, average_rate, config.rate, lower_rate];
+
+    let with_rates = |beyond| rates.map(|rate| Config { rate, beyond, ..config.clone() });
+    [false, !case.swarm.is_empty()].into_iter().flat_map(with_rates).find(|config| {
         Case::generate(case.seed, config, &case.registry).is_ok_and(|generated_case| generated_case.plan == case.plan)
     })
 }
@@ -94,8 +90,7 @@ fn measure_load(case: &Case) -> (u64, u64) {
 fn infer_latency(case: &Case) -> LinkLatency {
     let default_range = LinkLatency::default();
     let latencies_ms = || case.latencies.iter().map(|link| link.ms);
-    let (least_ms, most_ms) =
-        (latencies_ms().min().unwrap_or(default_range.least_ms), latencies_ms().max().unwrap_or(default_range.most_ms));
+    let Some((least_ms, most_ms)) = latencies_ms().min().zip(latencies_ms().max()) else { return default_range };
     if least_ms >= default_range.least_ms && most_ms <= default_range.most_ms {
         default_range
     } else {

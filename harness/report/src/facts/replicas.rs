@@ -12,7 +12,7 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::context::ReportContext;
-use super::message_trace;
+use super::message_trace::{downtimes, host_name};
 
 /// The end of a period that lasts until the run ends.
 pub const FOREVER: Duration = Duration::MAX;
@@ -91,12 +91,17 @@ impl<'r> Replica<'r> {
 
     fn new(context: &ReportContext<'r>, name: String, is_wanted: &dyn Fn(&str) -> bool) -> Replica<'r> {
         let storage = context.storage();
+        let mut outages: Vec<_> = downtimes(context, &name)
+            .map(|(family, period)| Outage { loaded_at: find_load_time(context, &name, period.end), period, family })
+            .collect();
+        outages.sort_by_key(|outage| outage.period.start);
+
         let mut replica = Replica {
             copies: Vec::new(),
             roles: Vec::new(),
             role_parents: Vec::new(),
             log: Vec::new(),
-            outages: find_outages(context, &name),
+            outages,
             is_reporting: storage.reporting_hosts.contains(name.as_str()),
             disk_writes: storage.disk_writes.get(&name).map(Vec::as_slice),
             name,
@@ -171,7 +176,11 @@ impl<'r> Replica<'r> {
         }
         if let Some(value) = value {
             latest_copies.insert(key, self.copies.len());
-            let place = if value.is_cached { Place::Memory } else { self.place_of_state(context, index) };
+            let place = if value.is_cached {
+                Place::Memory
+            } else {
+                self.place_of_state(context, index, at, parents.operation)
+            };
             self.copies.push(ValueCopy {
                 key,
                 value,
@@ -185,10 +194,8 @@ impl<'r> Replica<'r> {
     }
 
     /// A value that a log entry has produced is as durable as that entry.
-    fn place_of_state(&self, context: &ReportContext<'_>, index: usize) -> Place {
-        let at = context.recording.states[index].at;
+    fn place_of_state(&self, context: &ReportContext<'_>, index: usize, at: Duration, operation: Option<u64>) -> Place {
         let earlier_entries = &self.log[..self.log.partition_point(|(_, entry)| entry.at <= at)];
-        let operation = context.parents_of_state(index).operation;
         let entry =
             operation.and_then(|_| earlier_entries.iter().rfind(|(_, entry)| entry.parents.operation == operation));
 
@@ -270,21 +277,12 @@ impl<'r> Replica<'r> {
     }
 }
 
-fn find_outages(context: &ReportContext<'_>, host: &str) -> Vec<Outage> {
-    let mut outages: Vec<Outage> = message_trace::downtimes(context, host)
-        .map(|(family, period)| Outage { loaded_at: find_load_time(context, host, period.end), period, family })
-        .collect();
-    outages.sort_by_key(|outage| outage.period.start);
-    outages
-}
-
 /// Returns when a restarted process reported what it had recovered. If it does not say so, that is its first report, unless a
 /// message came first or the process says that it is still starting.
 fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) -> Duration {
     let recording = context.recording;
     let storage = context.storage();
-    let next_stop =
-        message_trace::downtimes(context, host).map(|(_, period)| period.start).filter(|at| *at > restart).min();
+    let next_stop = downtimes(context, host).map(|(_, period)| period.start).filter(|at| *at > restart).min();
     let values = recording.states.iter().zip(&storage.places).map(|(state, place)| (state.at, &state.node, *place));
     let mut items = values.chain(storage.log_entries.iter().map(|entry| (entry.at, &entry.node, entry.place)));
     let uptime = restart..next_stop.unwrap_or(FOREVER);
@@ -305,7 +303,7 @@ fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) ->
     let follows_message = recording.record.messages.iter().any(|message| {
         message.what == MessageEvent::Deliver
             && (restart..=first_report.at).contains(&message.time())
-            && message_trace::host_name(context, message.to) == host
+            && host_name(context, message.to) == host
     });
     if follows_message { restart } else { first_report.at }
 }

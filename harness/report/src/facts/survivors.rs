@@ -24,7 +24,7 @@ pub(crate) fn is_value_held_elsewhere(context: &ReportContext<'_>, evidence: &Ev
 pub(crate) fn final_loss<'c>(context: &'c ReportContext<'_>, evidence: &Evidence) -> Option<&'c Loss> {
     let seems_stale = evidence.anomaly == "stale-read" || unnamed_stale_read(context, evidence).is_some();
     let miss = context.miss(evidence).filter(|_| seems_stale)?;
-    let is_acknowledged = context.operation(miss.write.operation()?)?.is_ok();
+    let is_acknowledged = context.operation(miss.write.operation())?.is_ok();
     miss.loss.as_ref().filter(|loss| loss.is_final && is_acknowledged)
 }
 

@@ -73,7 +73,7 @@ pub(crate) enum Block {
     /// A shell command.
     Command(String),
     /// The text and URL of an external link.
-    Link(&'static str, &'static str),
+    Link(&'static str, String),
     /// A list of terms and their definitions.
     Terms(Vec<(String, String)>),
     /// A subsection with its own heading.
@@ -87,6 +87,17 @@ pub(crate) enum Block {
 }
 
 impl Block {
+    /// Returns a shell command, after the sentence that introduces it.
+    pub(crate) fn command(introduction: &str, command: impl Into<String>) -> [Block; 2] {
+        [Block::Text(introduction.to_owned()), Block::Command(command.into())]
+    }
+
+    /// Returns a subsection with a chart, and with its data in a collapsed table.
+    pub(crate) fn chart(title: &str, chart: Markup, caption: String, table: CaptionedTable) -> Block {
+        let table = Block::collapsed_table(&format!("{title} as a table"), table);
+        Block::Subsection(title.to_owned(), vec![Block::Figure(chart, caption), table])
+    }
+
     /// Returns a table that is collapsed under a title.
     pub(crate) fn collapsed_table(title: &str, table: CaptionedTable) -> Block {
         Block::Details(title.to_owned(), vec![Block::Table(table)])
@@ -130,19 +141,14 @@ pub(crate) enum TextFragment<'t> {
 /// Splits `text` into plain text and `#index` operation references.
 pub(crate) fn split_references(text: &str) -> Vec<TextFragment<'_>> {
     let mut fragments = Vec::new();
-    let (mut rest, mut search_start) = (text, 0);
-    while let Some(offset) = rest[search_start..].find('#').map(|offset| offset + search_start) {
-        let digit_count = rest[offset + 1..].bytes().take_while(u8::is_ascii_digit).count();
-        let end = offset + 1 + digit_count;
-        match rest[offset + 1..end].parse() {
-            Ok(index) => {
-                fragments.push(TextFragment::Text(&rest[..offset]));
-                fragments.push(TextFragment::Operation(index));
-                (rest, search_start) = (&rest[end..], 0);
-            }
-            Err(_) => search_start = end,
+    let mut text_start = 0;
+    for (offset, _) in text.match_indices('#') {
+        let end = offset + 1 + text[offset + 1..].bytes().take_while(u8::is_ascii_digit).count();
+        if let Ok(index) = text[offset + 1..end].parse() {
+            fragments.extend([TextFragment::Text(&text[text_start..offset]), TextFragment::Operation(index)]);
+            text_start = end;
         }
     }
-    fragments.push(TextFragment::Text(rest));
+    fragments.push(TextFragment::Text(&text[text_start..]));
     fragments
 }

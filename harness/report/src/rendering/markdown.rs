@@ -133,44 +133,40 @@ impl MarkdownWriter {
 
     fn write_blocks(&mut self, blocks: &[Block]) {
         for block in blocks {
-            self.write_block(block);
-        }
-    }
-
-    fn write_block(&mut self, block: &Block) {
-        match block {
-            Block::Text(text) | Block::Note(text) => self.write_paragraph(&escaped(text)),
-            Block::List(items) => self.write_lines(items.iter().map(|item| format!("- {}", escaped(item)))),
-            Block::Steps(steps) => {
-                self.write_lines((1..).zip(steps).map(|(number, step)| format!("{number}. {}", escaped(step))));
+            match block {
+                Block::Text(text) | Block::Note(text) => self.write_paragraph(&escaped(text)),
+                Block::List(items) => self.write_lines(items.iter().map(|item| format!("- {}", escaped(item)))),
+                Block::Steps(steps) => {
+                    self.write_lines((1..).zip(steps).map(|(number, step)| format!("{number}. {}", escaped(step))));
+                }
+                Block::Tiles(tiles) => {
+                    let tile_texts =
+                        tiles.iter().map(|tile| format!("{} **{}**", escaped(&tile.name), escaped(&tile.value)));
+                    self.write_paragraph(&tile_texts.collect::<Vec<_>>().join(" · "));
+                }
+                Block::Table(table) => self.write_table(table),
+                // An adjacent table contains the figure's data.
+                Block::Figure(..) => {}
+                Block::Command(command) => {
+                    self.write_lines(untrusted::escape_for_terminal(command).lines().map(|line| format!("    {line}")));
+                }
+                Block::Link(label, url) => self.write_paragraph(&format!("[{label}]({url})")),
+                Block::Terms(terms) => {
+                    self.write_lines(
+                        terms.iter().map(|(term, meaning)| format!("- {}: {}", escaped(term), escaped(meaning))),
+                    );
+                }
+                Block::Subsection(title, blocks) => {
+                    self.write_paragraph(&format!("#### {}", escaped(title)));
+                    self.write_blocks(blocks);
+                }
+                Block::Details(title, blocks) | Block::LongDetails(title, blocks) => {
+                    self.open_details(title);
+                    self.write_blocks(blocks);
+                    self.write_paragraph("</details>");
+                }
+                Block::Scoped(_, blocks) => self.write_blocks(blocks),
             }
-            Block::Tiles(tiles) => {
-                let tile_texts =
-                    tiles.iter().map(|tile| format!("{} **{}**", escaped(&tile.name), escaped(&tile.value)));
-                self.write_paragraph(&tile_texts.collect::<Vec<_>>().join(" · "));
-            }
-            Block::Table(table) => self.write_table(table),
-            // An adjacent table contains the figure's data.
-            Block::Figure(..) => {}
-            Block::Command(command) => {
-                self.write_lines(untrusted::escape_for_terminal(command).lines().map(|line| format!("    {line}")));
-            }
-            Block::Link(label, url) => self.write_paragraph(&format!("[{label}]({url})")),
-            Block::Terms(terms) => {
-                self.write_lines(
-                    terms.iter().map(|(term, meaning)| format!("- {}: {}", escaped(term), escaped(meaning))),
-                );
-            }
-            Block::Subsection(title, blocks) => {
-                self.write_paragraph(&format!("#### {}", escaped(title)));
-                self.write_blocks(blocks);
-            }
-            Block::Details(title, blocks) | Block::LongDetails(title, blocks) => {
-                self.open_details(title);
-                self.write_blocks(blocks);
-                self.write_paragraph("</details>");
-            }
-            Block::Scoped(_, blocks) => self.write_blocks(blocks),
         }
     }
 
@@ -183,7 +179,7 @@ impl MarkdownWriter {
             return;
         }
         self.write_paragraph(&format!("**{}**", escaped(&table.caption)));
-        self.write_paragraph(table.cells().map_cells(escaped).raw_markdown(table.is_numeric).trim_end());
+        self.write_paragraph(table.cells.map_cells(escaped).raw_markdown(table.is_numeric).trim_end());
         self.write_paragraph(&table.omission_note().unwrap_or_default());
     }
 }

@@ -19,7 +19,14 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
     let verdicts_section =
         Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))]);
     let rule_sections = rules::rules_section(context).into_iter().chain(rules::actions_section(context));
-    let charts_section = Section::new("overview", "Charts of the whole run", chart_blocks(context));
+    let charts = [
+        Some(rates::subsection(context)),
+        latency::subsection(context),
+        availability::subsection(context),
+        clocks::subsection(context),
+        convergence_chart::subsection(context),
+    ];
+    let charts_section = Section::new("overview", "Charts of the whole run", charts.into_iter().flatten().collect());
     let mut counterexample_sections = counterexample::sections(context, timeline_position);
     let (mut chapters, mut detail_sections) = (Vec::new(), Vec::new());
     if let Some((_, evidence)) = context.counterexample() {
@@ -28,8 +35,7 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
         let visible_count =
             counterexample_sections.iter().take(visible_count).take_while(|section| section.id != "others").count();
         let mut visible_sections: Vec<Section> = counterexample_sections.drain(..visible_count).collect();
-        visible_sections
-            .extend(FailedCheck::first(context).and_then(|check| rules::statements_section(context, check)));
+        visible_sections.extend(FailedCheck::first(context).and_then(rules::statements_section));
         chapters.push(Chapter::expanded("what", "What happened", visible_sections));
         chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
         detail_sections.extend(rule_sections);
@@ -62,36 +68,25 @@ pub(super) fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
     if let Some(reason) = context.case.settings().no_replay_reason {
         return vec![Block::Text(format!("This run cannot be replayed: {reason}."))];
     }
-    let mut blocks = vec![
-        Block::Text("This command replays the run exactly:".to_owned()),
-        Block::Command(context.replay_command.to_owned()),
-        Block::Note(format!("Digest (SHA-256 of the history and the message log): {}", context.results.digest)),
-    ];
+    let mut blocks = Vec::from(Block::command("This command replays the run exactly:", context.replay_command));
+    blocks
+        .push(Block::Note(format!("Digest (SHA-256 of the history and the message log): {}", context.results.digest)));
     // A replay inside a `#[test]` function accepts no flags.
     let accepts_flags = matches!(Launcher::for_system(context.case.system.name), Launcher::Program(_));
     let flags = ViolationTime::replay_flags(context.case, context.recording, context.results);
     if let Some(flags) = flags.filter(|_| accepts_flags && !context.replay_command.is_empty()) {
-        blocks.push(Block::Text(
-            "This command stops the replay at the violation, so that you can inspect it:".to_owned(),
+        let command = format!("{} {flags}", context.replay_command);
+        blocks.extend(Block::command(
+            "This command stops the replay at the violation, so that you can inspect it:",
+            command,
         ));
-        blocks.push(Block::Command(format!("{} {flags}", context.replay_command)));
     }
     if let Some(capsule) = context.playground_capsule
         && context.case.fits_playground()
     {
-        blocks.push(Block::Text("This command opens the run in a browser, where you can remove a fault:".to_owned()));
-        blocks.push(Block::Command(format!("netsplit playground {}", capsule.display())));
+        let command = format!("netsplit playground {}", capsule.display());
+        blocks
+            .extend(Block::command("This command opens the run in a browser, where you can remove a fault:", command));
     }
     blocks
-}
-
-fn chart_blocks(context: &ReportContext<'_>) -> Vec<Block> {
-    let charts = [
-        Some(rates::subsection(context)),
-        latency::subsection(context),
-        availability::subsection(context),
-        clocks::subsection(context),
-        convergence_chart::subsection(context),
-    ];
-    charts.into_iter().flatten().collect()
 }

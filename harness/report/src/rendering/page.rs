@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 
-use super::document::{Block, Chapter, LinkScope, Section, TextFragment, Tile, split_references};
+use super::document::{Block, Chapter, LinkScope, Section, TextFragment, split_references};
 use super::figures::account;
 use super::layout::Page;
 use super::outline;
@@ -116,17 +116,21 @@ impl SentenceStyle {
 fn chapter_html(chapter: &Chapter) -> Markup {
     let heading = html! { h2 id=(chapter.id) { (chapter.title) } };
     let sections = html! { @for section in &chapter.sections { (section_html(section)) } };
-    html! { section aria-labelledby=(chapter.id) { (collapsible(chapter.is_collapsed, &heading, &sections)) } }
+    collapsible(chapter.id, chapter.is_collapsed, &heading, &sections)
 }
 
 fn section_html(section: &Section) -> Markup {
     let heading = html! { h3 id=(section.id) { (section.title) } };
     let blocks = blocks_html(&section.blocks, &LinkScope::default());
-    html! { section aria-labelledby=(section.id) { (collapsible(section.is_collapsed, &heading, &blocks)) } }
+    collapsible(section.id, section.is_collapsed, &heading, &blocks)
 }
 
-fn collapsible(is_collapsed: bool, heading: &Markup, body: &Markup) -> Markup {
-    html! { @if is_collapsed { details { summary { (heading) } (body) } } @else { (heading) (body) } }
+fn collapsible(id: &str, is_collapsed: bool, heading: &Markup, body: &Markup) -> Markup {
+    html! {
+        section aria-labelledby=(id) {
+            @if is_collapsed { details { summary { (heading) } (body) } } @else { (heading) (body) }
+        }
+    }
 }
 
 fn blocks_html(blocks: &[Block], scope: &LinkScope) -> Markup {
@@ -141,7 +145,9 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
             Block::Note(text) => p.note { (with_links(text)) },
             Block::List(items) => ul { @for item in items { li { (with_links(item)) } } },
             Block::Steps(steps) => ol { @for step in steps { li { (with_links(step)) } } },
-            Block::Tiles(tiles) => dl.tiles { @for tile in tiles { (tile_html(tile)) } },
+            Block::Tiles(tiles) => dl.tiles {
+                @for tile in tiles { div.bad[tile.is_violation] { dt { (tile.name) } dd { (tile.value) } } }
+            },
             Block::Table(table) => (table_html(table, scope)),
             Block::Figure(markup, caption) => figure {
                 div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (markup) }
@@ -157,21 +163,17 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
     }
 }
 
-fn tile_html(tile: &Tile) -> Markup {
-    html! { div.bad[tile.is_violation] { dt { (tile.name) } dd { (tile.value) } } }
-}
-
 fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
     // On a phone, each operation is shown as a card whose lines are labeled with the column headings.
-    let Table { head: headings, rows } = table.cells();
-    let uses_cards = table.row_attributes().iter().any(|row| row.operation.is_some());
+    let Table { head: headings, rows } = &table.cells;
+    let uses_cards = table.row_attributes.iter().any(|row| row.operation.is_some());
     html! {
         div.scroll tabindex="0" role="group" aria-label=(table.caption) {
             table.numbers[table.is_numeric].cards[uses_cards] {
                 caption { (table.caption) }
                 thead { tr { @for heading in headings { th scope="col" { (heading) } } } }
                 tbody {
-                    @for (cells, row) in rows.iter().zip(table.row_attributes()) {
+                    @for (cells, row) in rows.iter().zip(&table.row_attributes) {
                         @let row_id = row.operation.map(|index| scope.row_id(index));
                         tr id=[row_id.as_deref()] data-op=[row_id.as_deref()] data-x=[row.x_position] class=(row.class) {
                             @for (column, cell) in cells.iter().enumerate() {

@@ -120,55 +120,53 @@ impl TerminalWriter {
         fragments.collect()
     }
 
-    fn write_list<S: AsRef<str>>(&mut self, items: &[S], marker: impl Fn(usize) -> String) {
+    fn write_list(&mut self, items: &[String], marker: impl Fn(usize) -> String) {
         for (index, item) in items.iter().enumerate() {
             let marker = format!("  {}", marker(index));
-            self.write_paragraph(item.as_ref(), &marker, &" ".repeat(marker.len()));
+            self.write_paragraph(item, &marker, &" ".repeat(marker.len()));
         }
     }
 
     fn write_blocks(&mut self, blocks: &[Block]) {
         for block in blocks {
-            self.write_block(block);
-        }
-    }
-
-    fn write_block(&mut self, block: &Block) {
-        match block {
-            Block::Text(text) | Block::Note(text) => self.write_paragraph(text, "  ", "  "),
-            Block::List(items) => self.write_list(items, |_| "- ".to_owned()),
-            Block::Steps(steps) => self.write_list(steps, |index| format!("{:>2}. ", index + 1)),
-            Block::Tiles(tiles) => {
-                // Non-breaking spaces keep each number on the same line as its label.
-                let entries = tiles.iter().map(|tile| format!("{} {}", tile.value, tile.name).replace(' ', "\u{a0}"));
-                let entries: Vec<String> = entries.collect();
-                self.write_paragraph(&entries.join(" · "), "  ", "  ");
+            match block {
+                Block::Text(text) | Block::Note(text) => self.write_paragraph(text, "  ", "  "),
+                Block::List(items) => self.write_list(items, |_| "- ".to_owned()),
+                Block::Steps(steps) => self.write_list(steps, |index| format!("{:>2}. ", index + 1)),
+                Block::Tiles(tiles) => {
+                    // Non-breaking spaces keep each number on the same line as its label.
+                    let entries =
+                        tiles.iter().map(|tile| format!("{} {}", tile.value, tile.name).replace(' ', "\u{a0}"));
+                    let entries: Vec<String> = entries.collect();
+                    self.write_paragraph(&entries.join(" · "), "  ", "  ");
+                }
+                Block::Table(table) => self.write_table(table),
+                // Figures and collapsed blocks do not fit in a terminal. The HTML report includes both.
+                Block::Figure(..) | Block::Details(..) => {}
+                Block::Command(command) => {
+                    let command = self.styled(&Style::new().green(), &to_single_line(command));
+                    self.write_line(&format!("    {command}"));
+                }
+                Block::Link(label, url) => self.write_paragraph(&format!("{label}: {url}"), "  ", "  "),
+                Block::Terms(terms) => {
+                    let entries: Vec<String> =
+                        terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
+                    self.write_list(&entries, |_| "- ".to_owned());
+                }
+                Block::Subsection(title, blocks) => {
+                    self.write_heading(title);
+                    self.write_blocks(blocks);
+                }
+                Block::Scoped(_, blocks) | Block::LongDetails(_, blocks) => self.write_blocks(blocks),
             }
-            Block::Table(table) => self.write_table(table),
-            // Figures and collapsed blocks do not fit in a terminal. The HTML report includes both.
-            Block::Figure(..) | Block::Details(..) => {}
-            Block::Command(command) => {
-                let command = self.styled(&Style::new().green(), &to_single_line(command));
-                self.write_line(&format!("    {command}"));
-            }
-            Block::Link(label, url) => self.write_paragraph(&format!("{label}: {url}"), "  ", "  "),
-            Block::Terms(terms) => {
-                let entries: Vec<String> = terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
-                self.write_list(&entries, |_| "- ".to_owned());
-            }
-            Block::Subsection(title, blocks) => {
-                self.write_heading(title);
-                self.write_blocks(blocks);
-            }
-            Block::Scoped(_, blocks) | Block::LongDetails(_, blocks) => self.write_blocks(blocks),
         }
     }
 
     /// Writes a table as aligned columns if it fits. If a text table is too wide, its last column is wrapped, provided
     /// that the column gets at least half of the width. Otherwise, each row is written as a paragraph.
     fn write_table(&mut self, table: &CaptionedTable) {
-        let Table { head: header, rows } = table.cells();
-        let escaped_table = table.cells().map_cells(to_single_line);
+        let Table { head: header, rows } = &table.cells;
+        let escaped_table = table.cells.map_cells(to_single_line);
         let widths = escaped_table.column_widths();
         self.write_blank_line();
         let last_column_width = widths.last().copied().unwrap_or(0);

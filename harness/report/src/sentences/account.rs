@@ -41,7 +41,7 @@ impl Account<'_> {
             }
             FactKind::Read => format!("{operation} found {}", self.describe_findings(fact)),
             FactKind::Responded => {
-                let own = fact.operation.and_then(|index| context.operation(index));
+                let own = context.operation(fact.operation);
                 let verb = if own.is_some_and(only_observes) { "responded to" } else { "acknowledged" };
                 format!("{hosts} {verb} {} {operation}{states}", own.map(|own| shorten(own.f())).unwrap_or_default())
             }
@@ -118,7 +118,7 @@ impl Account<'_> {
     fn describe_states(&self, fact: &Fact) -> String {
         let is_cluster_wide = matches!(fact.kind, FactKind::Responded | FactKind::Committed(_));
         let are_all_known = self.is_known(fact.at);
-        let is_empty_everywhere = self.replicas.iter().all(|host| host.copies_at(fact.at).next().is_none());
+        let is_empty_everywhere = !self.copies().any(|copy| copy.period.contains(&fact.at));
         let is_single_key = !self.names_keys && (self.is_about_counts || self.missed_value.is_some());
 
         match self.group_states(fact).as_slice() {

@@ -4,13 +4,14 @@
 //! anomaly's stable name and the description is the checker's summary.
 
 use netsplit_checker::finding::Context;
-use netsplit_checker::{Evidence, Operation};
+use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::judge::assessment::Counts;
 use netsplit_diagnosis::recovery::RecoveryAnalysis;
 use netsplit_diagnosis::{exits, monotonic};
 use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 
 use super::formatting;
+use super::formatting::{capitalize, format_request, format_timestamp, short_exchange, truncate, truncate_to};
 use super::programs::checks::FailedCheck;
 use crate::facts::account::loss::LossKind;
 use crate::facts::account::operations::{MissedWrite, seen_value, unnamed_stale_read};
@@ -26,13 +27,11 @@ const MAX_SUMMARY_CHARS: usize = 900;
 /// Titles for the anomalies that have no typed finding. Each entry holds the stable anomaly name, the display name, and
 /// a phrase that describes the system's behavior.
 const TITLES: &[(&str, &str, &str)] = &[
-    // Transactions
+    // Transactions. Any other name that starts with G is a dependency cycle.
     ("G0", "Write cycle", NO_VALID_ORDER_PHRASE),
     ("G1c", "Circular information flow", NO_VALID_ORDER_PHRASE),
     ("G-single", "Read skew", NO_VALID_ORDER_PHRASE),
-    ("G-nonadjacent", "Dependency cycle", NO_VALID_ORDER_PHRASE),
     ("G2-item", "Write skew", NO_VALID_ORDER_PHRASE),
-    ("G-update", "Dependency cycle", NO_VALID_ORDER_PHRASE),
     ("G1a", "Aborted read", "exposed a write of a failed transaction"),
     ("G1b", "Intermediate read", "exposed an unfinished transaction"),
     ("dirty-update", "Dirty update", "built on a write of a failed transaction"),
@@ -122,7 +121,7 @@ const PROTOCOL_ERROR_TITLE: &str = "Protocol error";
 /// Returns a title such as `Lost write: redis-failover dropped an acknowledged write`.
 pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String {
     if let Some(check) = FailedCheck::from_evidence(context, evidence) {
-        return check.title(context);
+        return check.title();
     }
     let failed_node = exits::find_failure(context.case, context.recording, &evidence.anomaly)
         .filter(|_| context.has_several_services());
@@ -177,7 +176,9 @@ fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
             "found no value after an earlier read had returned a value"
-        } else if title.name == "Double claim" && has_unknown_outcome(context, evidence) {
+        } else if title.name == "Double claim"
+            && context.operations_at(&evidence.operations).any(|own| own.outcome() == Outcome::Info)
+        {
             "let two claims of one name take effect, although it did not acknowledge both"
         } else if evidence.anomaly == "lost" && is_value_held_elsewhere(context, evidence) {
             match counted_loss(context, evidence) {
@@ -189,19 +190,14 @@ fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &
         };
         return parts(title.name, predicate);
     }
-    let anomaly = formatting::truncate(&evidence.anomaly);
+    let anomaly = truncate(&evidence.anomaly);
     match TITLES.iter().chain(REGISTER_TITLES).find(|(anomaly_name, ..)| *anomaly_name == anomaly) {
         // Adya's names, such as G1c, are the terms that readers search for.
         Some((_, name, predicate)) if anomaly.starts_with('G') => parts(&format!("{name} ({anomaly})"), predicate),
         Some((_, name, predicate)) => parts(name, predicate),
         None if anomaly.starts_with('G') => parts(&format!("Dependency cycle ({anomaly})"), NO_VALID_ORDER_PHRASE),
-        None => parts(&formatting::capitalize(&anomaly.replace('-', " ")), "failed a check"),
+        None => parts(&capitalize(&anomaly.replace('-', " ")), "failed a check"),
     }
-}
-
-fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let mut operations = context.operations_at(&evidence.operations);
-    operations.any(|operation| operation.outcome() == netsplit_checker::Outcome::Info)
 }
 
 /// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.
@@ -218,14 +214,13 @@ pub(crate) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence:
 /// Describes a violation in complete sentences, without the final period.
 pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> String {
     if let Some(check) = FailedCheck::from_evidence(context, evidence) {
-        return check.observed_line(context);
+        return check.observed_line();
     }
     if let Some(MissedWrite { write, observer, .. }) = unnamed_stale_read(context, evidence) {
-        let [write_text, observer_text] =
-            [write, observer].map(|operation| formatting::truncate(&formatting::format_request(&operation)));
+        let [write_text, observer_text] = [write, observer].map(|operation| truncate(&format_request(&operation)));
         let seen = seen_value(&observer).filter(|seen| !seen.is_nil());
         let finding = match seen {
-            Some(seen) => format!("found the older value {}", formatting::truncate(&seen.to_string())),
+            Some(seen) => format!("found the older value {}", truncate(&seen.to_string())),
             // A create also succeeds if it finds its own URL.
             None if observer.f() == "create" => "did not see it".to_owned(),
             None => "found no value".to_owned(),
@@ -239,23 +234,22 @@ pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
     if let Some(finding) = typed_finding(context, evidence) {
         let description = finding.describe(&finding_context(context));
         return match LostAppend::find(context, evidence) {
-            Some(append) => format!("{}. {description}", describe_lost_append(&append)),
+            Some(LostAppend { writer, key, element }) => {
+                let [element, key] = [element, key].map(|value| truncate(&value.to_string()));
+                format!("#{writer} committed, but its append of {element} to {key} was lost. {description}")
+            }
             None => description,
         };
     }
     if evidence.summary.is_empty() {
-        return format!(
-            "A checker reported the anomaly `{}` without a description",
-            formatting::truncate(&evidence.anomaly)
-        );
+        return format!("A checker reported the anomaly `{}` without a description", truncate(&evidence.anomaly));
     }
     let text = if is_node_invariant(context, evidence) {
         describe_observations(context, evidence)
     } else {
         vec![evidence.summary.clone()]
     };
-    let mut sentences: Vec<String> =
-        text.iter().map(|sentence| formatting::truncate_to(sentence, MAX_SUMMARY_CHARS)).collect();
+    let mut sentences: Vec<String> = text.iter().map(|sentence| truncate_to(sentence, MAX_SUMMARY_CHARS)).collect();
     if REGISTER_TITLES.iter().any(|(anomaly_name, ..)| *anomaly_name == evidence.anomaly)
         && evidence.operations.len() <= MAX_LISTED_OPERATIONS
     {
@@ -269,7 +263,7 @@ pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
 /// Returns one sentence for each of the two observations that violate an invariant. The summary would repeat them.
 fn describe_observations(context: &ReportContext<'_>, evidence: &Evidence) -> Vec<String> {
     let describe_commit = |Observation { node, term, at, .. }: &Observation, entry: &str| {
-        format!("At {}, {node} committed {entry}, from term {term}", formatting::format_timestamp(*at))
+        format!("At {}, {node} committed {entry}, from term {term}", format_timestamp(*at))
     };
 
     // The first two steps are the observations, but those of two invariants are incomplete without the summary.
@@ -282,7 +276,7 @@ fn describe_observations(context: &ReportContext<'_>, evidence: &Evidence) -> Ve
             describe_commit(first, &format!("log entry {index}")),
             format!(
                 "At {}, {} became leader in term {} without that entry",
-                formatting::format_timestamp(second.at),
+                format_timestamp(second.at),
                 second.node,
                 second.term
             ),
@@ -293,8 +287,8 @@ fn describe_observations(context: &ReportContext<'_>, evidence: &Evidence) -> Ve
 
 /// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
 fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
-    let node_suffix = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
-    let request = formatting::truncate(&formatting::format_request_and_response(context, operation));
+    let node_suffix = formatting::node_suffix(operation);
+    let request = short_exchange(context, operation);
     format!("#{}{node_suffix} (process {}) was {request}", operation.index(), operation.process())
 }
 
@@ -332,10 +326,4 @@ fn finding_context<'s>(report_context: &'s ReportContext<'_>) -> Context<'s> {
         "children" => context.with_object("process").with_element("job"),
         _ => context,
     }
-}
-
-/// Returns a sentence without the final period.
-fn describe_lost_append(append: &LostAppend<'_>) -> String {
-    let [element, key] = [append.element, append.key].map(|value| formatting::truncate(&value.to_string()));
-    format!("#{} committed, but its append of {element} to {key} was lost", append.writer)
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::model::{self, Model};
-use netsplit_runtime::system::{Level, LossReason};
+use netsplit_runtime::system::LossReason;
 
-use super::formatting::{capitalize, format_count, format_list, truncate};
+use super::formatting::{capitalize, distinct, format_count, format_list, truncate};
 use crate::judge::Overall;
 
 /// The name of the crate that cross-checks linearizability.
@@ -21,7 +21,7 @@ const ALLOWED: &str = ", which this design allows";
 
 /// Lists the guarantees that decided the verdicts.
 pub fn guarantees(assessment: &Assessment) -> String {
-    format_list(&assessment.guarantees().into_iter().map(truncate).collect::<Vec<_>>())
+    list_guarantees(assessment.checks.iter())
 }
 
 /// Returns the label and the result of each guarantee, followed by the [`standard_rows`]. A system without anomaly counts has
@@ -32,8 +32,10 @@ pub fn rows(assessment: &Assessment) -> Vec<(String, String)> {
     let checks = assessment.all_checks().filter(|check| assessment.counts.is_some() && !is_linearizability(check));
     for check in checks {
         let label = label(&check.guarantee);
-        if rows.iter().all(|(earlier, _)| *earlier != label) {
-            rows.push((label, describe_result(&total(assessment, &check.guarantee), assessment.runs)));
+        if rows.iter().all(|(earlier, _)| *earlier != label)
+            && let Some(total) = total(assessment, &check.guarantee)
+        {
+            rows.push((label, describe_result(&total, assessment.runs)));
         }
     }
 
@@ -218,13 +220,7 @@ fn describe_violation(clause: &Clause<'_>) -> String {
 }
 
 fn list_guarantees<'a>(checks: impl Iterator<Item = &'a Check>) -> String {
-    let mut names: Vec<&String> = Vec::new();
-    for check in checks {
-        if !names.contains(&&check.guarantee) {
-            names.push(&check.guarantee);
-        }
-    }
-    list(names)
+    list(distinct(checks.map(|check| &check.guarantee)))
 }
 
 /// Lists names that can come from an untrusted file.
@@ -233,7 +229,7 @@ fn list<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
 }
 
 fn is_linearizability(check: &Check) -> bool {
-    check.guarantee == model::name(Level::Linearizable)
+    check.guarantee == Model::LINEARIZABLE.name()
 }
 
 /// Returns a model as an adjective, and any other guarantee as it is.
@@ -242,34 +238,23 @@ fn label(guarantee: &str) -> String {
     capitalize(&truncate(model.map_or(guarantee, |model| model.description())))
 }
 
-/// The runs that checked one guarantee, on any basis.
-#[derive(Default)]
-struct Total {
-    kept: u64,
-    violated: u64,
-    undecided: u64,
+fn count_runs(check: &Check) -> u64 {
+    check.kept.saturating_add(check.violated).saturating_add(check.undecided)
 }
 
-impl Total {
-    fn runs(&self) -> u64 {
-        self.kept.saturating_add(self.violated).saturating_add(self.undecided)
-    }
-}
-
-fn total(assessment: &Assessment, guarantee: &str) -> Total {
-    let checks = assessment.all_checks().filter(|check| check.guarantee == guarantee);
-    checks.fold(Total::default(), |total, check| Total {
-        kept: total.kept.saturating_add(check.kept),
-        violated: total.violated.saturating_add(check.violated),
-        undecided: total.undecided.saturating_add(check.undecided),
-    })
+/// Sums the runs that checked one guarantee, on any basis.
+fn total(assessment: &Assessment, guarantee: &str) -> Option<Check> {
+    let mut checks = assessment.all_checks().filter(|check| check.guarantee == guarantee);
+    let mut total = checks.next()?.clone();
+    checks.for_each(|check| total.add(check));
+    Some(total)
 }
 
 /// Returns yes or no. With several runs, it adds the number of runs that checked the guarantee.
-fn describe_result(total: &Total, run_count: u64) -> String {
+fn describe_result(total: &Check, run_count: u64) -> String {
     let result = match total {
-        Total { violated: 1.., .. } => "no",
-        Total { kept: 1.., .. } => "yes",
+        Check { violated: 1.., .. } => "no",
+        Check { kept: 1.., .. } => "yes",
         _ => return "inconclusive".to_owned(),
     };
     if run_count == 1 {
@@ -277,20 +262,19 @@ fn describe_result(total: &Total, run_count: u64) -> String {
     }
 
     let matching_runs = if total.violated > 0 { total.violated } else { total.kept };
-    if matching_runs == total.runs() {
+    if matching_runs == count_runs(total) {
         format!("{result} in {}", format_count(matching_runs, "run"))
     } else if total.violated == 0 {
         format!("yes in {}, and inconclusive in {}", format_count(total.kept, "run"), total.undecided)
     } else {
-        format!("{result} in {matching_runs} of {}", format_count(total.runs(), "run"))
+        format!("{result} in {matching_runs} of {}", format_count(count_runs(total), "run"))
     }
 }
 
 fn describe_linearizability(assessment: &Assessment, counts: &Counts) -> String {
-    let total = total(assessment, model::name(Level::Linearizable));
-    if total.runs() == 0 {
+    let Some(total) = total(assessment, Model::LINEARIZABLE.name()).filter(|total| count_runs(total) > 0) else {
         return format!("unknown: {} cannot test this", workloads(assessment));
-    }
+    };
 
     let result = describe_result(&total, assessment.runs);
     if total.violated == 0 {
@@ -364,15 +348,12 @@ fn workloads(assessment: &Assessment) -> &'static str {
 pub fn describe_cross_checks(checks: CrossChecks, run_count: u64) -> Option<String> {
     let in_runs = |count| if run_count == 1 { String::new() } else { format!(" in {}", format_count(count, "run")) };
 
-    let mut parts = Vec::new();
-    if checks.disagreed > 0 {
-        parts.push(format!("disagrees{}", in_runs(checks.disagreed)));
-    }
-    if checks.agreed > 0 {
-        parts.push(format!("agrees{}", in_runs(checks.agreed)));
-    }
-    if checks.reached_bound > 0 {
-        parts.push(format!("reached its step limit{}, so netsplit's checker decided", in_runs(checks.reached_bound)));
-    }
+    let results = [
+        (checks.disagreed, "disagrees", ""),
+        (checks.agreed, "agrees", ""),
+        (checks.reached_bound, "reached its step limit", ", so netsplit's checker decided"),
+    ];
+    let results = results.into_iter().filter(|(count, ..)| *count > 0);
+    let parts: Vec<_> = results.map(|(count, result, effect)| format!("{result}{}{effect}", in_runs(count))).collect();
     (!parts.is_empty()).then(|| format!("{PORCUPINE} {}", parts.join(" and ")))
 }

@@ -5,8 +5,8 @@ use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::parameters::Domain;
 
-use super::programs::checks::FailedCheck;
-use super::step::{self, Step};
+use super::programs::checks::{self, FailedCheck};
+use super::step::Step;
 use super::{child_trace, deciding, formatting, programs};
 use crate::facts::account::Account;
 use crate::facts::attribution::Change;
@@ -27,13 +27,13 @@ pub(crate) struct Cause {
 impl Cause {
     pub(crate) fn new(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Cause {
         if let Some(check) = FailedCheck::first(context) {
-            return Cause { sentences: Vec::new(), steps: check.cause_steps(context) };
+            return Cause { sentences: Vec::new(), steps: checks::cause::steps(check) };
         }
 
         let mut steps = child_trace::describe_placement(context);
         steps.extend(account.map_or_else(|| programs::cause::steps(context), |account| account.steps(context)));
         if account.is_some() {
-            step::sort(&mut steps);
+            steps.sort_by_key(|step| step.at);
         }
 
         let clauses = account.map(|account| deciding::clauses(context, account)).unwrap_or_default();
@@ -53,7 +53,7 @@ impl Cause {
 
 fn describe_flaw(context: &ReportContext<'_>) -> Option<String> {
     let system = context.case.system;
-    let quorums = context.recording.contents.annotations.quorum_sizes;
+    let quorums = context.annotations().quorum_sizes;
     let may_be_disjoint = quorums.is_some_and(|sizes| sizes.read + sizes.write <= context.case.nodes.len());
     match context.attribution()?.change {
         Change::Setting { parameter, from, .. } if matches!(parameter.domain, Domain::Quorum) && may_be_disjoint => {

@@ -20,7 +20,7 @@ pub(crate) fn describe_placement(context: &ReportContext<'_>) -> Vec<Step> {
     let Some((_, evidence)) = context.counterexample() else { return Vec::new() };
     let child = evidence.key.trim_matches('"');
     let end = context.culprit_end_time();
-    let placements = &context.recording.contents.annotations.placements;
+    let placements = &context.annotations().placements;
     let events: Vec<_> = placements.iter().filter(|event| event.child == child && event.at <= end).cloned().collect();
     let lost_write = context.missed_write(evidence).filter(|_| evidence.anomaly == "lost");
     let write_time = lost_write.map(|write| context.end_time(write));

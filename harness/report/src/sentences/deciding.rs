@@ -1,6 +1,5 @@
 //! The first sentences of the `Cause` line: the deciding event, and why the write had not arrived.
 
-use netsplit_checker::Operation;
 use netsplit_nemesis::Step;
 use netsplit_runtime::annotations::storage::{StoredValue, Version};
 
@@ -40,12 +39,8 @@ struct Writer<'a, 'r> {
 }
 
 impl Writer<'_, '_> {
-    fn operation(&self, index: Option<u64>) -> Option<&Operation<'_>> {
-        self.context.operation(index?)
-    }
-
     fn name(&self, index: Option<u64>) -> String {
-        self.operation(index).map(name_operation).unwrap_or_default()
+        self.context.operation(index).map(name_operation).unwrap_or_default()
     }
 
     fn name_write(&self) -> String {
@@ -122,7 +117,11 @@ impl Writer<'_, '_> {
             _ if loss.is_final => format!("{hosts} had {copies}, and {}", self.describe_drop(loss)),
             _ => format!("{hosts} {}", self.describe_drop(loss)),
         };
-        match self.operation(self.miss.lookups[0].operation).filter(|observer| !is_read(observer) && loss.is_final) {
+        match self
+            .context
+            .operation(self.miss.lookups[0].operation)
+            .filter(|observer| !is_read(observer) && loss.is_final)
+        {
             Some(observer) => format!("{event}, so {} did not find it", name_operation(observer)),
             None => event,
         }
@@ -158,7 +157,7 @@ impl Writer<'_, '_> {
 
     /// Returns when the write of `kept` happened, relative to the missed write.
     fn relate(&self, kept: &StoredValue) -> &'static str {
-        match self.context.writer_of(&kept.text).zip(self.operation(self.miss.write.operation())) {
+        match self.context.writer_of(&kept.text).zip(self.context.operation(self.miss.write.operation())) {
             Some((rival, own)) if precedes(rival, own) => "older",
             Some((rival, own)) if precedes(own, rival) => "later",
             _ => "concurrent",

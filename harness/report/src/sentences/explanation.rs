@@ -6,7 +6,9 @@
 
 use netsplit_checker::{Evidence, Operation, Outcome};
 
-use super::formatting;
+use super::formatting::{
+    format_count, format_list, format_request, format_response, format_timestamp, references, short_exchange, truncate,
+};
 use crate::facts::context::ReportContext;
 use crate::facts::orders::LegalOrder;
 
@@ -17,7 +19,7 @@ pub(crate) fn explanation_steps(
     evidence: &Evidence,
     operations: &[&Operation<'_>],
 ) -> Vec<String> {
-    let culprit = evidence.culprit.and_then(|index| context.operation(index));
+    let culprit = context.operation(evidence.culprit);
     match culprit {
         Some(culprit) if checker == "linearizable" && operations.len() > 1 => {
             // List each operation with its real-time ordering constraints, and conclude with why `culprit` is invalid.
@@ -29,10 +31,7 @@ pub(crate) fn explanation_steps(
         Some(culprit) if !evidence.legal.is_empty() => {
             let mut steps: Vec<String> = evidence.steps.iter().take(MAX_STEPS).cloned().collect();
             if evidence.steps.len() > MAX_STEPS {
-                steps.push(format!(
-                    "Omitted: {}.",
-                    formatting::format_count(evidence.steps.len() - MAX_STEPS, "similar step")
-                ));
+                steps.push(format!("Omitted: {}.", format_count(evidence.steps.len() - MAX_STEPS, "similar step")));
             }
             steps.push(format_conclusion(context, evidence, culprit));
             steps
@@ -48,17 +47,16 @@ const MAX_STEPS: usize = 8;
 /// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x". The
 /// response from n1 at 0.125 s was ok.`
 fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
-    let request = formatting::truncate(&formatting::format_request(operation));
+    let request = truncate(&format_request(operation));
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
-    let start_time = formatting::format_timestamp(operation.invocation.time);
+    let start_time = format_timestamp(operation.invocation.time);
     let outcome_text = match (operation.outcome(), operation.completion) {
         (Outcome::Ok(_), Some(event)) => {
-            let response = formatting::format_response(context, operation)
-                .map_or_else(|| "ok".to_owned(), |response| formatting::truncate(&response));
-            format!("The response from {node} at {} was {response}.", formatting::format_timestamp(event.time))
+            let response = truncate(format_response(context, operation).as_deref().unwrap_or("ok"));
+            format!("The response from {node} at {} was {response}.", format_timestamp(event.time))
         }
         (Outcome::Fail, Some(event)) => {
-            format!("It failed at {} and had no effect.", formatting::format_timestamp(event.time))
+            format!("It failed at {} and had no effect.", format_timestamp(event.time))
         }
         _ => "Its outcome is unknown, so it may take effect at any later time, or never.".to_owned(),
     };
@@ -78,20 +76,15 @@ fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>
     let precedes = |a: &Operation<'_>, b: &Operation<'_>| {
         a.completed_at.is_some_and(|end| end < b.invoked_at) && a.outcome() != Outcome::Info
     };
-    let predecessors: Vec<&&Operation<'_>> =
-        operations.iter().filter(|candidate| precedes(candidate, operation)).collect();
-    let direct_predecessors: Vec<String> = predecessors
-        .iter()
-        .filter(|earlier| !predecessors.iter().any(|later| precedes(earlier, later)))
-        .map(|candidate| format!("#{}", candidate.index()))
-        .collect();
-    match direct_predecessors.as_slice() {
+    let predecessors: Vec<_> = operations.iter().filter(|candidate| precedes(candidate, operation)).collect();
+    let direct = predecessors.iter().filter(|earlier| !predecessors.iter().any(|later| precedes(earlier, later)));
+    match references(direct.map(|earlier| earlier.index())).as_slice() {
         [] => String::new(),
         [predecessor] => {
             format!(" It started after {predecessor} completed, so it must take effect after {predecessor}.")
         }
         predecessor_names => {
-            let predecessor_names = formatting::format_list(predecessor_names);
+            let predecessor_names = format_list(predecessor_names);
             format!(" It started after {predecessor_names} completed, so it must take effect after them.")
         }
     }
@@ -100,27 +93,23 @@ fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>
 /// Returns the final step, which states that no valid order explains `culprit`.
 fn format_conclusion(context: &ReportContext<'_>, evidence: &Evidence, culprit: &Operation<'_>) -> String {
     let index = culprit.index();
-    let legal_values: Vec<String> = evidence.legal.iter().take(8).map(|value| formatting::truncate(value)).collect();
-    match (legal_values.is_empty(), formatting::format_response(context, culprit)) {
+    let legal_values: Vec<String> = evidence.legal.iter().take(8).map(|value| truncate(value)).collect();
+    match (legal_values.is_empty(), format_response(context, culprit)) {
         (false, Some(response)) if culprit.f() == "read" => format!(
             "The other operations allow only this result for #{index}: {}. Its actual result was {}, so no \
              valid order exists.",
             legal_values.join(" or "),
-            formatting::truncate(&response)
+            truncate(&response)
         ),
-        _ => format!(
-            "No valid order of these operations explains #{index} ({}).",
-            formatting::truncate(&formatting::format_request_and_response(context, culprit))
-        ),
+        _ => format!("No valid order of these operations explains #{index} ({}).", short_exchange(context, culprit)),
     }
 }
 
 /// Describes the order that the timeline marks.
 pub(crate) fn describe_legal_order(order: &LegalOrder) -> String {
-    let names: Vec<String> = order.operations.iter().map(|index| format!("#{index}")).collect();
     format!(
         "A longest legal order of these operations is {}. The result of #{} is impossible after it.",
-        names.join(", "),
+        references(&order.operations).join(", "),
         order.blocked
     )
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use netsplit_nemesis::{Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, Target};
 
-use super::formatting;
+use super::formatting::{format_list, format_percent, format_timestamp};
 use crate::facts::context::ReportContext;
 
 /// A fault of the run, with its time span and description.
@@ -29,25 +29,29 @@ pub(crate) struct FaultWindow {
 impl FaultWindow {
     /// Formats the start time and the end time.
     pub(crate) fn timestamps(&self) -> [String; 2] {
-        [self.start_time, self.end_time].map(formatting::format_timestamp)
+        [self.start_time, self.end_time].map(format_timestamp)
     }
 }
 
 impl ReportContext<'_> {
+    /// Returns the faults that had an effect, and that started by the time `until`.
+    pub(crate) fn effective_faults(&self, until: Duration) -> impl Iterator<Item = FaultWindow> {
+        self.faults().filter(move |fault| fault.is_effective && fault.start_time <= until)
+    }
+
     /// Returns the faults of the run in the order in which they started.
     pub(crate) fn faults(&self) -> impl Iterator<Item = FaultWindow> {
-        let from_millis = Duration::from_millis;
         self.results.effects.iter().map(move |effect| {
             let step = self.fault_step(effect.step);
             // Fall back to the recorded description if the fault found no target or the run could not be repeated.
             let (label, clause) = step
                 .and_then(|step| describe(self, step))
                 .unwrap_or_else(|| (effect.fault.clone(), format!("this fault was active: {}", effect.fault)));
-            let (from, to) = effect.window_ms;
+            let [start_time, end_time] = <[u64; 2]>::from(effect.window_ms).map(Duration::from_millis);
             FaultWindow {
                 step_id: effect.step,
-                start_time: from_millis(from),
-                end_time: from_millis(to),
+                start_time,
+                end_time,
                 label,
                 clause,
                 is_effective: effect.is_effective(),
@@ -66,7 +70,7 @@ fn describe(context: &ReportContext<'_>, step: &Step) -> Option<(String, String)
     }
     let is_leader = context.case.system.leads && matches!(targets, [Target::Leader | Target::NextLeader]);
     let role = if is_leader { "the leader " } else { "" };
-    let subject = format!("{role}{}", formatting::format_list(&hosts));
+    let subject = format!("{role}{}", format_list(&hosts));
     Some(label_and_clause(&step.fault, &subject, hosts.len()))
 }
 
@@ -82,7 +86,7 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
         }
         Fault::CutLinks { links, .. } => {
             let names: Vec<String> = links.iter().map(|(a, b)| format!("{a}–{b}")).collect();
-            let (noun, names) = (if links.len() == 1 { "link" } else { "links" }, formatting::format_list(&names));
+            let (noun, names) = (if links.len() == 1 { "link" } else { "links" }, format_list(&names));
             (format!("partial partition ({names})"), format!("a partial partition blocked the {noun} {names}"))
         }
         Fault::Isolate { .. } => {
@@ -93,7 +97,7 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             )
         }
         Fault::OneWay { from, to } => {
-            let direction = format!("from {} to {}", formatting::format_list(from), formatting::format_list(to));
+            let direction = format!("from {} to {}", format_list(from), format_list(to));
             (format!("one-way partition {direction}"), format!("a one-way partition dropped messages {direction}"))
         }
         Fault::Crash { .. } => (format!("crash of {subject}"), format!("{subject} {verb} down after a crash")),
@@ -145,7 +149,7 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
                 MessageFault::Delay => ("packet delay", "delayed"),
                 MessageFault::Echo => ("late packet duplication", "delivered again later"),
             };
-            let probability = formatting::format_percent(Some(u32::from(*permille)));
+            let probability = format_percent(Some(u32::from(*permille)));
             // A client's TCP connection hides duplicated and reordered packets.
             let is_any_packet = matches!(mishap, MessageFault::Loss | MessageFault::Corruption);
             let messages = if is_any_packet { "packet" } else { "internal message" };
@@ -187,14 +191,14 @@ fn describe_partition(sides: &[Vec<String>]) -> (String, String) {
     if let [first, second] = sides {
         let (smaller_side, larger_side) = if second.len() < first.len() { (second, first) } else { (first, second) };
         let verb = was_or_were(smaller_side.len());
-        let [smaller_side, larger_side] = [smaller_side, larger_side].map(|side| formatting::format_list(side));
+        let [smaller_side, larger_side] = [smaller_side, larger_side].map(|side| format_list(side));
         return (
             format!("partition of {smaller_side} from {larger_side}"),
             format!("{smaller_side} {verb} partitioned from {larger_side}"),
         );
     }
     let groups: Vec<String> = sides.iter().map(|side| format!("({})", side.join(", "))).collect();
-    let groups = formatting::format_list(&groups);
+    let groups = format_list(&groups);
     (format!("partition into {groups}"), format!("the network was partitioned into the groups {groups}"))
 }
 

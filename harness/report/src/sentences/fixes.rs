@@ -1,6 +1,6 @@
 //! The `Fix` line: the change that removed the violation in an experiment, and what that change gave up.
 
-use super::formatting::format_list;
+use super::formatting::{format_list, references};
 use super::guarantee;
 use crate::facts::attribution::{Attribution, Change};
 use crate::facts::context::ReportContext;
@@ -8,12 +8,13 @@ use crate::facts::control::Price;
 
 /// Returns the line, or `None` if no experiment has looked for a fix.
 pub(crate) fn fix_line(context: &ReportContext<'_>) -> Option<String> {
-    let was_searched = Attribution::is_possible(context) && context.case.settings().has_known_design;
-    let no_fix = was_searched.then(|| {
+    if let Some(attribution) = context.attribution() {
+        return Some(describe_fix(context, attribution));
+    }
+    (Attribution::is_possible(context) && context.case.settings().has_known_design).then(|| {
         let property = guarantee::for_run(context).name;
         format!("The experiments found no setting or related design that guarantees {property} in this situation.")
-    });
-    context.attribution().map(|attribution| describe_fix(context, attribution)).or(no_fix)
+    })
 }
 
 fn describe_fix(context: &ReportContext<'_>, Attribution { change, control }: &Attribution) -> String {
@@ -24,7 +25,7 @@ fn describe_fix(context: &ReportContext<'_>, Attribution { change, control }: &A
         Change::Design => format!("Use another design. On `{variant}`"),
     };
     let faults = if context.case.schedule.is_empty() { "" } else { " and faults" };
-    let names = |indexes: &[u64]| format_list(&indexes.iter().map(|index| format!("#{index}")).collect::<Vec<_>>());
+    let names = |indexes: &[u64]| format_list(&references(indexes));
     let price = match &control.price {
         Price::Nothing => String::new(),
         Price::Slower(first, second) => format!(", but #{first} is slower and has not completed when #{second} starts"),

@@ -1,5 +1,7 @@
 //! Formats times, percentages and operations, so that all sections of a report use the same wording.
 
+use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::time::Duration;
 
 use netsplit_checker::{Event, Operation, Outcome, Value};
@@ -46,6 +48,16 @@ pub(super) fn name_operation(operation: &Operation<'_>) -> String {
         other => truncate(other),
     };
     format!("{function} #{}", operation.index())
+}
+
+/// Returns a phrase such as ` at n1`, or nothing if the history does not name the node.
+pub(crate) fn node_suffix(operation: &Operation<'_>) -> String {
+    operation.invocation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default()
+}
+
+/// Returns a reference such as `#4` for each operation.
+pub(crate) fn references(indexes: impl IntoIterator<Item = impl Display>) -> Vec<String> {
+    indexes.into_iter().map(|index| format!("#{index}")).collect()
 }
 
 /// Makes a sentence of a clause. The name of a host keeps its lowercase letter.
@@ -97,6 +109,12 @@ pub(crate) fn delivery_note(outcome: DeliveryOutcome, unread: &str) -> String {
     }
 }
 
+/// Removes the repetitions of each item.
+pub(super) fn distinct<T: Clone + Ord>(items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+    let mut seen = BTreeSet::new();
+    items.filter(move |item| seen.insert(item.clone()))
+}
+
 /// Joins items into an English list: `a`, `a and b`, or `a, b and c`. An empty list becomes `nothing`.
 pub fn format_list<S: AsRef<str>>(items: &[S]) -> String {
     match items {
@@ -113,10 +131,8 @@ pub fn format_list<S: AsRef<str>>(items: &[S]) -> String {
 pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
     match operation.outcome() {
         Outcome::Ok(response) if response.as_refused().is_some() => "ok (rejected)",
-        Outcome::Ok(_) => "ok",
         Outcome::Fail if operation.completion.is_some_and(is_response) => "fail (refused)",
-        Outcome::Fail => "fail",
-        Outcome::Info => "info",
+        _ => outcome_class(operation),
     }
 }
 
@@ -188,6 +204,11 @@ pub(crate) fn format_request_and_response(context: &ReportContext<'_>, operation
     }
 }
 
+/// Like [`format_request_and_response`], but truncated.
+pub(crate) fn short_exchange(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
+    truncate(&format_request_and_response(context, operation))
+}
+
 /// Formats an operation's result or error, with the reason that the run recorded where the text would mislead.
 pub(crate) fn format_response(context: &ReportContext<'_>, operation: &Operation<'_>) -> Option<String> {
     let completion = operation.completion?;
@@ -209,7 +230,7 @@ pub fn format_result(operation: &Operation<'_>) -> Option<String> {
     {
         return format_action_response(completion, &record);
     }
-    let Outcome::Ok(result) = operation.outcome() else {
+    let Some(result) = operation.response() else {
         return operation.completion?.error.as_deref().map(str::to_owned);
     };
     match result.as_refused() {

@@ -4,7 +4,7 @@ use netsplit_core::judge::assessment::Basis;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::model;
 
-use super::formatting;
+use super::formatting::{format_list, truncate};
 use super::programs::checks::FailedCheck;
 use crate::facts::context::ReportContext;
 use crate::judge::Overall;
@@ -26,7 +26,7 @@ pub(crate) fn for_run(context: &ReportContext<'_>) -> Guarantee {
 /// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
 pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
     if let Some(check) = FailedCheck::first(context) {
-        return check.expected_line(context);
+        return check.expected_line();
     }
     let Guarantee { name, definition, .. } = for_run(context);
     let case = context.case;
@@ -63,7 +63,7 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
             format!(" {system} guarantees this {}.", describe_fault_condition(&families))
         }
     };
-    format!("{definition} ({}).{relation}", formatting::truncate(&name))
+    format!("{definition} ({}).{relation}", truncate(&name))
 }
 
 fn describe_fault_condition(families: &[&str]) -> String {
@@ -72,9 +72,8 @@ fn describe_fault_condition(families: &[&str]) -> String {
 
 /// Joins fault families into an English list. Returns `None` if there are no faults.
 pub(super) fn list_families(families: &[&str]) -> Option<String> {
-    let faults: Vec<String> =
-        families.iter().copied().filter(|family| *family != "none").map(formatting::truncate).collect();
-    (!faults.is_empty()).then(|| formatting::format_list(&faults))
+    let faults: Vec<String> = families.iter().copied().filter(|family| *family != "none").map(truncate).collect();
+    (!faults.is_empty()).then(|| format_list(&faults))
 }
 
 #[cfg(test)]

@@ -3,6 +3,10 @@
 use netsplit_checker::{Operation, Verdict};
 use netsplit_core::judge::assessment::AnomalyClass;
 
+use super::formatting::{
+    capitalize, distinct, format_count, format_duration, format_list, format_timestamp_ms, node_suffix, references,
+    strip_url_hosts, truncate, truncate_to,
+};
 use super::programs::checks::FailedCheck;
 use super::{anomaly, assessment_text, formatting, guarantee};
 use crate::facts::account::Account;
@@ -28,7 +32,7 @@ pub(crate) fn heading(context: &ReportContext<'_>) -> String {
         (Overall::Invalid, Some((_, evidence))) => return anomaly::title(context, evidence),
         (Overall::Invalid, None) => "violation".to_owned(),
         (Overall::Liveness, _) => {
-            format!("{} failed to recover", formatting::format_count(results.stuck.len(), "node"))
+            format!("{} failed to recover", format_count(results.stuck.len(), "node"))
         }
         (Overall::Valid, _) => "no violation found".to_owned(),
         (Overall::Vacuous, _) => "inconclusive (vacuous run)".to_owned(),
@@ -52,12 +56,10 @@ pub(crate) fn lead(context: &ReportContext<'_>, account: Option<&Account<'_>>) -
         return None;
     }
     if evidence.operations.is_empty() {
-        return account.map(|_| {
-            format!("{}.", formatting::capitalize(&formatting::truncate_to(&evidence.summary, MAX_REASON_CHARS)))
-        });
+        return account.map(|_| format!("{}.", capitalize(&truncate_to(&evidence.summary, MAX_REASON_CHARS))));
     }
 
-    let culprit = evidence.culprit.and_then(|index| context.operation(index));
+    let culprit = context.operation(evidence.culprit);
     // A write that merely overlaps another was not clearly missed.
     let missed = MissedWrite::find(context, evidence);
     let missed = missed.filter(|missed| evidence.anomaly != "non-linearizable" || missed.is_stale_read(context));
@@ -65,42 +67,40 @@ pub(crate) fn lead(context: &ReportContext<'_>, account: Option<&Account<'_>>) -
         (Some(MissedWrite { write, value, observer, .. }), _) => {
             let name = name_operation(&observer);
             let observation = describe_plain_read(&observer).unwrap_or_else(|| format!("{name} did not see it"));
-            let value =
-                if value.parse::<i64>().is_ok() { value } else { format!("\"{}\"", formatting::truncate(&value)) };
+            let value = if value.parse::<i64>().is_ok() { value } else { format!("\"{}\"", truncate(&value)) };
             format!("Operation #{} wrote {value}, but {observation}.", write.index())
         }
         (None, Some(observation)) if (1..=MAX_NAMED_VALUES).contains(&evidence.legal.len()) => {
-            let legal_values = formatting::truncate(&evidence.legal.join(" or "));
-            format!("{}, but the other operations allow only {legal_values}.", formatting::capitalize(&observation))
+            let legal_values = truncate(&evidence.legal.join(" or "));
+            format!("{}, but the other operations allow only {legal_values}.", capitalize(&observation))
         }
         (None, Some(observation)) => {
-            format!("{}, which violates {}.", formatting::capitalize(&observation), guarantee::for_run(context).name)
+            format!("{}, which violates {}.", capitalize(&observation), guarantee::for_run(context).name)
         }
         (None, None) => {
             let operations = counterexample_operations(context, evidence);
-            let names: Vec<String> = operations.iter().map(|operation| format!("#{}", operation.index())).collect();
+            let names = references(operations.into_iter().map(Operation::index));
             let subject = if names.len() > MAX_NAMED_OPERATIONS {
                 format!("{} operations", names.len())
             } else {
-                formatting::format_list(&names)
+                format_list(&names)
             };
             format!("The results of {subject} violate {}.", guarantee::for_run(context).name)
         }
     };
-    Some(formatting::strip_url_hosts(&sentence))
+    Some(strip_url_hosts(&sentence))
 }
 
 /// Returns a phrase such as `read #4 at n1`.
 fn name_operation(operation: &Operation<'_>) -> String {
-    let node = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
-    formatting::name_operation(operation) + &node
+    formatting::name_operation(operation) + &node_suffix(operation)
 }
 
 /// Returns a clause such as `read #4 at n1 returned 0`, if the operation is a read of a single value.
 fn describe_plain_read(read: &Operation<'_>) -> Option<String> {
     let value =
         seen_value(read).filter(|value| read.f() == "read" && value.as_list().is_none() && value.as_map().is_none())?;
-    let result = if value.is_nil() { "no value".to_owned() } else { formatting::truncate(&value.to_string()) };
+    let result = if value.is_nil() { "no value".to_owned() } else { truncate(&value.to_string()) };
     Some(format!("{} returned {result}", name_operation(read)))
 }
 
@@ -127,11 +127,11 @@ pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
             None => "A guarantee was violated".to_owned(),
         },
         Overall::Liveness => {
-            let stuck_nodes = formatting::format_count(results.stuck.len(), "node");
+            let stuck_nodes = format_count(results.stuck.len(), "node");
             if results.effects.is_empty() {
                 format!("{stuck_nodes} did not respond to the final reads, although no fault was injected")
             } else {
-                let recovery_timeout = formatting::format_duration(context.case.recovery_wait(results.simulated));
+                let recovery_timeout = format_duration(context.case.recovery_wait(results.simulated));
                 format!("{stuck_nodes} failed to recover within {recovery_timeout} after all faults were healed")
             }
         }
@@ -142,12 +142,9 @@ pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
         Overall::Valid => {
             let fault_suffix = match results.effects.iter().filter(|effect| effect.is_effective()).count() {
                 0 => String::new(),
-                count => format!(" under {}", formatting::format_count(count, "effective fault")),
+                count => format!(" under {}", format_count(count, "effective fault")),
             };
-            format!(
-                "No violation was found in {}{fault_suffix}",
-                formatting::format_count(context.operations.len(), "operation")
-            )
+            format!("No violation was found in {}{fault_suffix}", format_count(context.operations.len(), "operation"))
         }
     }
 }
@@ -158,11 +155,8 @@ pub(crate) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
     let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
     // A checker's own reason is already in its line. Any other reason comes first, because it explains theirs.
     let is_listed = |reason: &str| {
-        let mut own_reasons = results.verdicts.iter().filter_map(|result| match &result.verdict {
-            Verdict::Valid { vacuous } => vacuous.as_deref(),
-            _ => None,
-        });
-        own_reasons.any(|own_reason| reason.ends_with(own_reason))
+        let mut verdicts = results.verdicts.iter().map(|result| &result.verdict);
+        verdicts.any(|verdict| matches!(verdict, Verdict::Valid { vacuous: Some(own) } if reason.ends_with(own)))
     };
     if let Some(reason) =
         results.vacuous.as_ref().filter(|reason| results.overall != Overall::Invalid && !is_listed(reason))
@@ -196,17 +190,11 @@ fn format_verdict(result: &CheckerResult) -> String {
         Verdict::Valid { vacuous: Some(reason) } => format!("inconclusive, because {reason}"),
         Verdict::Unknown(cause) => format!("inconclusive, because it could not decide: {cause}"),
         Verdict::Invalid(evidence) => {
-            let mut anomaly_names: Vec<String> = Vec::new();
-            for evidence in evidence {
-                let anomaly_name = formatting::truncate(&evidence.anomaly);
-                if !anomaly_names.contains(&anomaly_name) && anomaly_names.len() < 6 {
-                    anomaly_names.push(anomaly_name);
-                }
-            }
+            let anomaly_names = distinct(evidence.iter().map(|evidence| truncate(&evidence.anomaly)));
             format!(
                 "invalid, {} ({})",
-                formatting::format_count(evidence.len(), "violation"),
-                formatting::format_list(&anomaly_names)
+                format_count(evidence.len(), "violation"),
+                format_list(&anomaly_names.take(6).collect::<Vec<_>>())
             )
         }
     };
@@ -220,9 +208,9 @@ pub(crate) const MAX_REASON_CHARS: usize = 300;
 fn describe_unrecovered_node(failure: &StuckNode) -> String {
     let last_response = failure.last_answer_ms.map_or_else(
         || "No request to it ever succeeded".to_owned(),
-        |ms| format!("Its last successful response was at {}", formatting::format_timestamp_ms(ms)),
+        |ms| format!("Its last successful response was at {}", format_timestamp_ms(ms)),
     );
-    let reason = formatting::truncate_to(failure.reason.trim_end(), MAX_REASON_CHARS);
+    let reason = truncate_to(failure.reason.trim_end(), MAX_REASON_CHARS);
     format!(
         "Node {} failed to recover: it did not complete the final reads. {last_response}. The last request failed: {reason}.",
         failure.node

@@ -22,8 +22,3 @@ impl Step {
         Step { host: Some(host.to_owned()), ..Step::new(at, text) }
     }
 }
-
-/// Sorts steps by time. Steps of the same instant keep their order.
-pub(super) fn sort(steps: &mut [Step]) {
-    steps.sort_by_key(|step| step.at);
-}

@@ -42,15 +42,13 @@ pub(crate) fn lines(context: &ReportContext<'_>, account: Option<&Account<'_>>) 
     let observed_text = formatting::to_sentence(context, &headline::observed_line(context));
     let expected_text = guarantee::expected_line(context) + &describe_quorums(context).unwrap_or_default();
     let mut lines = vec![("Expected", expected_text), ("Observed", observed_text)];
-    if context.results.overall == Overall::Valid {
+    if context.has_violation() {
+        lines.extend(explanation_lines(context, &cause));
+    } else if context.results.overall == Overall::Valid {
         lines.extend(assessment_lines(context));
-    }
-    match context.results.overall {
-        Overall::Valid if !context.case.applicable_claim().weakened => {
+        if !context.case.applicable_claim().weakened {
             lines.push(("Trade-off", format!("This design gives up {}.", context.case.system.gives_up)));
         }
-        Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context, &cause)),
-        Overall::Valid | Overall::Vacuous | Overall::Unknown => {}
     }
     let recovery_time =
         recovery::describe_recovery_time(context.case, context.recording, &context.operations, context.results);
@@ -68,16 +66,14 @@ pub(crate) fn lines(context: &ReportContext<'_>, account: Option<&Account<'_>>) 
 /// Returns the lines about the limits of a pass.
 fn assessment_lines(context: &ReportContext<'_>) -> Vec<(&'static str, String)> {
     let assessment = context.assessment();
-    let to_line = |(label, result): (&'static str, String)| (label, format!("{}.", capitalize_result(&result)));
+    let to_line = |(label, result): (_, String)| {
+        let starts_with_name = result.starts_with(assessment_text::PORCUPINE);
+        (label, format!("{}.", if starts_with_name { result } else { formatting::capitalize(&result) }))
+    };
 
     let mut lines: Vec<_> = assessment_text::standard_rows(assessment).into_iter().map(to_line).collect();
     lines.extend(assessment_text::limits(assessment).map(|sentence| ("Limit", sentence)));
     lines
-}
-
-/// Capitalizes a result, unless it starts with the name of the crate.
-fn capitalize_result(result: &str) -> String {
-    if result.starts_with(assessment_text::PORCUPINE) { result.to_owned() } else { formatting::capitalize(result) }
 }
 
 /// Returns the summary lines for a report file. A file outlives changes to the source code, so it locates a bug by its
@@ -114,7 +110,7 @@ fn describe_removed_nodes(context: &ReportContext<'_>) -> Option<String> {
 
 /// Returns a sentence with a leading space that gives the quorum sizes, if the nodes reported them.
 fn describe_quorums(context: &ReportContext<'_>) -> Option<String> {
-    let sizes = context.recording.contents.annotations.quorum_sizes?;
+    let sizes = context.annotations().quorum_sizes?;
     let replica_count = context.case.nodes.len();
     Some(format!(
         " The quorums of this run are R = {} and W = {} of N = {replica_count} replicas.",

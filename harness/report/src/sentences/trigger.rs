@@ -4,7 +4,7 @@ use netsplit_core::hooks::Threshold;
 use netsplit_runtime::system::Level;
 
 use super::fault_text::FaultWindow;
-use super::formatting;
+use super::formatting::{format_count, format_list, format_timestamp, truncate, truncate_to};
 use crate::facts::account::operations::is_read;
 use crate::facts::context::ReportContext;
 use crate::facts::survivors::is_lost_write;
@@ -44,14 +44,14 @@ pub(crate) fn trigger(context: &ReportContext<'_>) -> String {
 fn describe_thresholds(context: &ReportContext<'_>) -> Option<String> {
     let describe = |limit: &&Threshold| format!("`{}` instead of {}", limit.nemesis.name, limit.parameter.default);
     let values: Vec<String> = context.case.small_thresholds().iter().map(describe).collect();
-    (!values.is_empty()).then(|| format!("The run has {}.", formatting::format_list(&values)))
+    (!values.is_empty()).then(|| format!("The run has {}.", format_list(&values)))
 }
 
 /// Returns a sentence that names the nodes that the test stops permanently, or `None` if there are no such nodes.
 fn describe_dead_nodes(context: &ReportContext<'_>) -> Option<String> {
-    let (dead_nodes, stop_time) = (&context.case.dead, formatting::format_timestamp(context.heal_time()));
+    let (dead_nodes, stop_time) = (&context.case.dead, format_timestamp(context.heal_time()));
     (!dead_nodes.is_empty())
-        .then(|| format!("The test stopped {} permanently at {stop_time}.", formatting::format_list(dead_nodes)))
+        .then(|| format!("The test stopped {} permanently at {stop_time}.", format_list(dead_nodes)))
 }
 
 /// Describes the run's slow disks. Returns `None` if there are no slow disks, or if the failure also occurs with normal
@@ -76,22 +76,21 @@ fn describe_trigger_faults(context: &ReportContext<'_>, faults: &[FaultWindow]) 
             .iter()
             .find(|experiment| experiment.step == Some(fault.step_id) && experiment.change == Change::Without)
     };
-    let needed_faults: Vec<(&FaultWindow, &Experiment)> = faults
+    let needed_faults: Vec<_> = faults
         .iter()
         .filter_map(|fault| Some((fault, find_removal_experiment(fault).filter(|experiment| !experiment.shows)?)))
         .collect();
     let untested_note =
         match faults.iter().filter(|fault| fault.is_effective && find_removal_experiment(fault).is_none()).count() {
             0 => String::new(),
-            count => format!(" Not tested: {}.", formatting::format_count(count, "other fault")),
+            count => format!(" Not tested: {}.", format_count(count, "other fault")),
         };
     if !needed_faults.is_empty() {
         return describe_needed_faults(context, &needed_faults) + &untested_note;
     }
-    let families: Vec<String> = context.case.families_in_plan().into_iter().map(formatting::truncate).collect();
-    let families_suffix =
-        if families.is_empty() { String::new() } else { format!(" ({})", formatting::format_list(&families)) };
-    let fault_summary = format!("The run has {}{families_suffix}.", formatting::format_count(faults.len(), "fault"));
+    let families: Vec<String> = context.case.families_in_plan().into_iter().map(truncate).collect();
+    let families_suffix = if families.is_empty() { String::new() } else { format!(" ({})", format_list(&families)) };
+    let fault_summary = format!("The run has {}{families_suffix}.", format_count(faults.len(), "fault"));
     let open_question = if faults.len() == 1 { "whether it is needed" } else { "which of them are needed" };
     match faults.iter().filter_map(find_removal_experiment).count() {
         0 if context.case.is_nondeterministic() => {
@@ -103,7 +102,7 @@ fn describe_trigger_faults(context: &ReportContext<'_>, faults: &[FaultWindow]) 
         }
         run_count => format!(
             "{fault_summary} The violation still occurred in {} with one fault removed.{untested_note}",
-            formatting::format_count(run_count, "run")
+            format_count(run_count, "run")
         ),
     }
 }
@@ -111,16 +110,14 @@ fn describe_trigger_faults(context: &ReportContext<'_>, faults: &[FaultWindow]) 
 /// Describes the needed faults, and the result of the run without each of them.
 fn describe_needed_faults(context: &ReportContext<'_>, needed_faults: &[(&FaultWindow, &Experiment)]) -> String {
     let describe_fault = |(fault, _): &(&FaultWindow, &Experiment)| {
-        let clause = formatting::truncate_to(&fault.clause, MAX_CLAUSE_CHARS);
+        let clause = truncate_to(&fault.clause, MAX_CLAUSE_CHARS);
         let [from, to] = fault.timestamps();
         format!("From {from} to {to}, {clause}.")
     };
     let mut sentences: Vec<String> = needed_faults.iter().take(MAX_FAULTS).map(describe_fault).collect();
     if needed_faults.len() > MAX_FAULTS {
-        sentences.push(format!(
-            "The failure also needs {}.",
-            formatting::format_count(needed_faults.len() - MAX_FAULTS, "later fault")
-        ));
+        sentences
+            .push(format!("The failure also needs {}.", format_count(needed_faults.len() - MAX_FAULTS, "later fault")));
     }
     let outcome_texts: Vec<String> =
         needed_faults.iter().map(|(_, experiment)| describe_outcome(context, experiment)).collect();
@@ -144,7 +141,7 @@ pub(crate) fn describe_outcome(context: &ReportContext<'_>, experiment: &Experim
         Some((_, evidence)) => &evidence.anomaly,
         None => "stuck",
     };
-    let culprit = context.culprit().and_then(|index| context.operation(index));
+    let culprit = context.operation(context.culprit());
     let is_about_read = culprit.is_some_and(is_read) && context.case.checked_level() == Level::Linearizable;
     match (anomaly, experiment.overall) {
         // The run has several anomalies. The experiment checked for only one, which may not be the anomaly in the

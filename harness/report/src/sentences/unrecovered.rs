@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use netsplit_checker::Operation;
-
 use super::formatting;
 use super::headline::MAX_REASON_CHARS;
 use crate::facts::context::ReportContext;
@@ -24,13 +22,12 @@ pub(crate) fn error_line(context: &ReportContext<'_>) -> Option<String> {
 ///
 /// The verdict does not change, because a fault that corrupts the data has the same symptom.
 fn config_hint(context: &ReportContext<'_>, node: &str) -> Option<String> {
-    let is_ok = |operation: &&Operation<'_>| operation.is_ok();
     let mut node_operations =
         context.operations.iter().filter(|operation| operation.invocation.node.as_deref() == Some(node));
     let name = node_operations.next_back()?.f();
-    let last_success_time = node_operations.rfind(is_ok)?.invocation.time;
+    let last_success_time = node_operations.rfind(|operation| operation.is_ok())?.invocation.time;
     let last_heal_time = context.results.effects.iter().map(|effect| Duration::from_millis(effect.window_ms.1)).max();
-    let has_ever_succeeded = context.operations.iter().filter(is_ok).any(|operation| operation.f() == name);
+    let has_ever_succeeded = context.operations.iter().any(|operation| operation.is_ok() && operation.f() == name);
     if !context.case.settings().may_be_misconfigured || has_ever_succeeded || Some(last_success_time) < last_heal_time {
         return None;
     }

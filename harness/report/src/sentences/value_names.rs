@@ -32,19 +32,17 @@ pub(crate) enum Part<'a> {
 impl ValueNames {
     /// Names the values of the counterexample, and then those that the replicas held during the account.
     pub(crate) fn new(context: &ReportContext<'_>, account: &Account<'_>) -> ValueNames {
-        let mut operations: Vec<&Operation<'_>> = context
+        let mut operations = context
             .counterexample()
-            .iter()
-            .flat_map(|(_, evidence)| counterexample_operations(context, evidence))
-            .collect();
+            .map(|(_, evidence)| counterexample_operations(context, evidence))
+            .unwrap_or_default();
         operations.extend(context.operations_at(&account.operations));
         let own_values =
             operations.iter().flat_map(|operation| [written_value(operation), seen_value(operation).map(text)]);
 
         let period = account.period(context);
-        let copies = account.replicas.iter().flat_map(|replica| &replica.copies);
         let held_copies =
-            copies.filter(|copy| copy.period.start <= *period.end() && *period.start() <= copy.period.end);
+            account.copies().filter(|copy| copy.period.start <= *period.end() && *period.start() <= copy.period.end);
         let held_values = held_copies.map(|copy| copy.value.text.clone());
 
         let mut values: Vec<String> = Vec::new();

@@ -108,7 +108,7 @@ impl<'r> ActionOutcomes<'r> {
     /// Returns the reason if the config is so wrong that the run's findings would be misleading.
     pub(super) fn setup_error(&self) -> Option<String> {
         self.find_failed_setup().or_else(|| {
-            let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
+            let is_anything_ok = self.is_anything_ok();
             self.actions().find_map(|(name, completions)| {
                 // An action that never worked also fails after the faults, which is not a failure to recover.
                 let is_broken = (self.has_stuck_nodes || !is_anything_ok)
@@ -122,7 +122,7 @@ impl<'r> ActionOutcomes<'r> {
 
     /// Describes the first action that never succeeded. It tested nothing, even if the config expects its refusals.
     pub(super) fn find_dead_action(&self) -> Option<String> {
-        let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
+        let is_anything_ok = self.is_anything_ok();
         self.frequent_actions().find_map(|(name, completions)| {
             let response_count = completions.iter().filter(|completion| completion.is_response()).count();
             let had_a_chance = response_count >= MIN_OPERATIONS
@@ -166,8 +166,8 @@ impl<'r> ActionOutcomes<'r> {
     /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a
     /// reason.
     fn is_refusal_by_server_error(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
-        let action = self.case.plan.cluster.iter().filter_map(|cluster| cluster.application.actions.get(&*event.f));
-        let mut statuses = action.flat_map(Action::all_steps).flat_map(|step| &step.refused.statuses);
+        let action = self.case.deployment().application().actions.get(&*event.f);
+        let mut statuses = action.into_iter().flat_map(Action::all_steps).flat_map(|step| &step.refused.statuses);
         record.refused && statuses.any(|status| *status >= 500 && record.status == Some((*status).into()))
     }
 
@@ -247,6 +247,10 @@ impl<'r> ActionOutcomes<'r> {
     fn actions(&self) -> impl Iterator<Item = (&str, &[Completion<'r>])> {
         let actions = self.completions.iter().filter(|(name, _)| ![SETUP, CLIENT_SETUP].contains(name));
         actions.map(|(name, completions)| (*name, completions.as_slice()))
+    }
+
+    fn is_anything_ok(&self) -> bool {
+        self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok))
     }
 
     fn frequent_actions(&self) -> impl Iterator<Item = (&str, &[Completion<'r>])> {

@@ -136,7 +136,7 @@ fn result(kind: CheckKind, observation: &Observation) -> String {
             describe_ids(&source, missing, refused, unrelated_value.as_deref())
         }
         Mismatch::DeletedIds(ids) => {
-            let items = list(ids, |(id, index)| format!("{} (#{index})", code(id)));
+            let items = list_ids(ids);
             format!("{source} returned {} whose deletion was acknowledged: {items}", format_count(ids.total, "ID"))
         }
         Mismatch::HttpStatus { status, body } if body.trim().is_empty() => format!("{source} returned status {status}"),
@@ -165,7 +165,6 @@ fn describe_ids(
     refused: &Sample<(String, u64)>,
     unrelated_value: Option<&str>,
 ) -> String {
-    let list_ids = |ids| list(ids, |(id, index): &(String, u64)| format!("{} (#{index})", code(id)));
     let missing_text =
         format!("did not return {}: {}", format_count(missing.total, "acknowledged ID"), list_ids(missing));
     let refused_text = format!(
@@ -186,6 +185,10 @@ fn describe_ids(
         )
     });
     format!("{source} {problems}{}", hint.unwrap_or_default())
+}
+
+fn list_ids(ids: &Sample<(String, u64)>) -> String {
+    list(ids, |(id, index)| format!("{} (#{index})", code(id)))
 }
 
 fn list_rows(rows: &Sample<String>) -> String {
@@ -230,12 +233,7 @@ pub fn details(observation: &Observation) -> Vec<String> {
         Mismatch::ExitStatus { output, .. } if output.len() > 1 => {
             return output.iter().map(|line| format!("Output: {}", code(line))).collect();
         }
-        Mismatch::NoRows
-        | Mismatch::DeletedIds(_)
-        | Mismatch::HttpStatus { .. }
-        | Mismatch::ExitStatus { .. }
-        | Mismatch::Unavailable(_)
-        | Mismatch::Assertion(_) => Vec::new(),
+        _ => Vec::new(),
     };
     if lines.len() > MAX_LISTED_ROWS { lines } else { Vec::new() }
 }

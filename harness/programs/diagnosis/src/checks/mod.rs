@@ -66,10 +66,9 @@ pub fn find_violation<'r>(
     checker: &str,
     evidence: &Evidence,
 ) -> Option<(&'r CheckRecord, &'r CheckViolation)> {
-    let candidates = violations(recording).into_iter();
+    let mut candidates = violations(recording).into_iter();
     candidates
-        .filter(|(record, _)| checker_name(record.kind) == checker)
-        .find(|(record, _)| anomaly_name(&record.name) == evidence.anomaly)
+        .find(|(record, _)| checker_name(record.kind) == checker && anomaly_name(&record.name) == evidence.anomaly)
 }
 
 /// Returns the failed checks, earliest first.
@@ -101,8 +100,15 @@ pub(super) fn check_records(
         let mut evidence: Vec<Evidence> = Vec::new();
         for (record, violation) in violations.iter().filter(|(record, _)| is_reported(record)) {
             // Assertions with similar names can share a signature, and a report finds only the first of them.
-            if evidence.iter().all(|earlier| earlier.anomaly != anomaly_name(&record.name)) {
-                evidence.push(to_evidence(recording, operations, logins, record, violation, has_faults));
+            let anomaly = anomaly_name(&record.name);
+            if evidence.iter().all(|earlier| earlier.anomaly != anomaly) {
+                let observed = describe::violation(recording.checks(), record, violation, has_faults);
+                evidence.push(Evidence {
+                    anomaly,
+                    summary: format!("{} failed. {observed}", describe::subject(record)),
+                    steps: describe::details(&violation.observation),
+                    ..related::find(operations, logins, violation)
+                });
             }
         }
         let mut records = recording.checks().records.iter().filter(|record| is_reported(record)).peekable();
@@ -118,25 +124,4 @@ pub(super) fn check_records(
     };
     let kinds = [CheckKind::Always, CheckKind::Unreachable, CheckKind::Eventually, CheckKind::Sometimes];
     kinds.into_iter().map(checker_name).filter_map(result_for).collect()
-}
-
-fn to_evidence(
-    recording: &Recording,
-    operations: &[Operation<'_>],
-    logins: &Logins,
-    record: &CheckRecord,
-    violation: &CheckViolation,
-    has_faults: bool,
-) -> Evidence {
-    let related::Related { identifier, operations, culprit } = related::find(operations, logins, violation);
-    let observed = describe::violation(recording.checks(), record, violation, has_faults);
-    Evidence {
-        anomaly: anomaly_name(&record.name),
-        summary: format!("{} failed. {observed}", describe::subject(record)),
-        operations,
-        steps: describe::details(&violation.observation),
-        culprit,
-        key: identifier.unwrap_or_default(),
-        ..Evidence::default()
-    }
 }

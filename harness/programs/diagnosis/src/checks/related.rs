@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP};
 
 use crate::logins::Logins;
@@ -17,19 +17,9 @@ const MAX_OPERATIONS: usize = 12;
 /// The minimum number of digits of a number that is unlikely to appear in a request by coincidence.
 const MIN_DISTINCTIVE_DIGITS: usize = 5;
 
-/// The part of a history that concerns a violation.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Related {
-    /// The value that identifies the offending row.
-    pub(super) identifier: Option<String>,
-    /// The invocation indices of the operations that mention the identifier, in ascending order.
-    pub(super) operations: Vec<u64>,
-    /// The operation whose outcome contradicts the result of the check.
-    pub(super) culprit: Option<u64>,
-}
-
-/// Returns the operations that started before the violation and that mention the offending row.
-pub(super) fn find(operations: &[Operation<'_>], logins: &Logins, violation: &CheckViolation) -> Related {
+/// Returns evidence that has only the operations that started before the violation and that mention the offending row.
+/// Its key identifies the row, and its culprit is the operation whose outcome contradicts the result of the check.
+pub(super) fn find(operations: &[Operation<'_>], logins: &Logins, violation: &CheckViolation) -> Evidence {
     let observation = &violation.observation;
     let first_id = match &observation.mismatch {
         Mismatch::Ids { missing, refused, .. } => missing.items.first().or(refused.items.first()),
@@ -37,7 +27,7 @@ pub(super) fn find(operations: &[Operation<'_>], logins: &Logins, violation: &Ch
         _ => None,
     };
     if let Some((id, index)) = first_id {
-        return Related { identifier: Some(id.clone()), operations: vec![*index], culprit: Some(*index) };
+        return Evidence { key: id.clone(), operations: vec![*index], culprit: Some(*index), ..Evidence::default() };
     }
     let requests: Vec<(&Operation<'_>, String, Option<u32>)> = operations
         .iter()
@@ -65,13 +55,13 @@ pub(super) fn find(operations: &[Operation<'_>], logins: &Logins, violation: &Ch
         .filter(|(_, operations)| !operations.is_empty())
         .min_by_key(|(_, operations)| operations.len());
     let Some((identifier, mut related)) = most_selective else {
-        return Related { identifier: candidates().next().cloned(), ..Related::default() };
+        return Evidence { key: candidates().next().cloned().unwrap_or_default(), ..Evidence::default() };
     };
     // If the list is too long, keep the latest operations that may have had an effect.
-    related.sort_by_key(|operation| (!matches!(operation.outcome(), Outcome::Fail), operation.index()));
+    related.sort_by_key(|operation| (operation.outcome() != Outcome::Fail, operation.index()));
     let mut operations: Vec<u64> = related.iter().rev().take(MAX_OPERATIONS).map(|related| related.index()).collect();
     operations.sort_unstable();
-    Related { identifier: Some(identifier.clone()), operations, culprit: None }
+    Evidence { key: identifier.clone(), operations, ..Evidence::default() }
 }
 
 /// Returns whether `value` is a word in the request of an operation, or in a value that the operation captured.

@@ -12,7 +12,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome, Value, Verdict};
+use netsplit_checker::{Operation, Value};
 use netsplit_core::judge::CheckerResult;
 
 use crate::accesses::list_items;
@@ -27,11 +27,8 @@ const MIN_STALLED_JOBS: usize = 3;
 
 /// Returns whether there are violations, and all of them could disappear in later reads.
 pub fn is_behind(results: &[CheckerResult]) -> bool {
-    let violations = results.iter().filter_map(|result| match &result.verdict {
-        Verdict::Invalid(evidence) => Some(evidence),
-        Verdict::Valid { .. } | Verdict::Unknown(_) => None,
-    });
-    let mut anomalies = violations.flatten().map(|evidence| evidence.anomaly.as_str()).peekable();
+    let mut anomalies =
+        results.iter().flat_map(CheckerResult::evidence).map(|evidence| evidence.anomaly.as_str()).peekable();
     anomalies.peek().is_some() && anomalies.all(|anomaly| LAG_ANOMALIES.contains(&anomaly))
 }
 
@@ -56,7 +53,7 @@ impl Backlog {
         operations.retain(|operation| operation.completion.is_some_and(|completion| completion.time <= time));
         let (mut backlog, mut done_jobs) = (Backlog::default(), BTreeSet::<&Value>::new());
         for operation in operations.iter().filter(|operation| matches!(operation.f(), "read" | "dequeue" | "drain")) {
-            if let Outcome::Ok(value) = operation.outcome() {
+            if let Some(value) = operation.response() {
                 done_jobs.extend(list_items(value));
                 backlog.last_read = Some(operation.index());
             }
@@ -95,7 +92,7 @@ pub(super) fn find_stall_between_faults(
 ) -> Option<(Backlog, Duration)> {
     let mut reads = operations.iter().filter_map(|operation| {
         let (start, end) = (operation.invocation.time, operation.completion?.time);
-        let is_read = operation.f() == "read" && matches!(operation.outcome(), Outcome::Ok(Value::List(_)));
+        let is_read = operation.f() == "read" && matches!(operation.response(), Some(Value::List(_)));
         (is_read && period.contains(start) && period.contains(end)).then_some((start, end))
     });
     let ((_, first_end), (last_start, last_end)) = (reads.next()?, reads.next_back()?);

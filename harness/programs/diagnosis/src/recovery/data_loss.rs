@@ -85,11 +85,10 @@ fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
 
 /// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data.
 fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
-    let Some(family) = Family::from_name(&event.f) else { return false };
-    match family {
-        Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash => affects_store(event, stores),
-        _ => false,
-    }
+    matches!(
+        Family::from_name(&event.f),
+        Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
+    ) && affects_store(event, stores)
 }
 
 fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&str]) -> History {

@@ -11,6 +11,7 @@ use super::attempts::Attempt;
 use super::backlog::Backlog;
 use super::events::Retry;
 use super::relapses::Relapse;
+use crate::checks::describe::format_seconds;
 
 /// The maximum length of a program's error or of a request in a description, in characters.
 const MAX_QUOTE_CHARS: usize = 200;
@@ -173,11 +174,10 @@ impl RecoveryFinding {
             Problem::Stalled { backlog, .. } | Problem::Unfinished { backlog, .. } => {
                 backlog.newest_missing.first().map(|(index, _)| *index).into_iter().chain(backlog.last_read).collect()
             }
-            Problem::NotRecovered { failure, .. } | Problem::SlowRequests { failure, .. } => {
-                failure.index.into_iter().collect()
-            }
+            Problem::NotRecovered { failure, .. }
+            | Problem::Relapse(Relapse { last_error: failure, .. })
+            | Problem::SlowRequests { failure, .. } => Vec::from_iter(failure.index),
             Problem::FailedRetry { retry, .. } => vec![retry.index],
-            Problem::Relapse(relapse) => Vec::from_iter(relapse.last_error.index),
             Problem::HungRequests { .. } | Problem::LateWork { .. } | Problem::LowSuccessRate { .. } => Vec::new(),
         };
         Evidence {
@@ -222,7 +222,6 @@ pub(super) fn format_period(period: Duration) -> String {
     match (period.as_secs(), period.subsec_millis() / 100) {
         (seconds @ 300.., _) => format!("{} min", seconds / 60),
         (0, 0) => format!("{} ms", period.subsec_millis()),
-        (seconds, 0) => format!("{seconds} s"),
-        (seconds, tenths) => format!("{seconds}.{tenths} s"),
+        _ => format_seconds(period),
     }
 }

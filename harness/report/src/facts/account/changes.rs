@@ -27,7 +27,10 @@ fn value_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
             // A node can fill its cache after it has responded.
             facts.push(if copy.value.is_cached { Fact { operation: parents.operation, ..fact } } else { fact });
         };
-        if !is_recovered(replica, copy) {
+        // A restarted process gets a copy from its disk, or by replaying its replicated log.
+        let is_recovered = copy.place == Place::Recovered
+            || replica.outages.iter().any(|outage| outage.loaded_at == copy.period.start);
+        if !is_recovered {
             add(copy.period.start, Some(copy.value.clone()), copy.stored_by, copy.states.start);
         }
         if replica.is_removed(copy) {
@@ -39,11 +42,6 @@ fn value_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
     let since = scene.missed.as_ref().map(|missed| missed.write.invocation.time).unwrap_or_default();
     facts.retain(|fact| fact.at >= since || fact.operation.is_some() || replica.copies[0].value.is_cached);
     facts
-}
-
-/// Returns whether a restarted process got a copy from its disk, or by replaying its replicated log.
-fn is_recovered(replica: &Replica<'_>, copy: &ValueCopy<'_>) -> bool {
-    copy.place == Place::Recovered || replica.outages.iter().any(|outage| outage.loaded_at == copy.period.start)
 }
 
 /// The states at a response show the normal entry of a write, so only other entries are events of their own.

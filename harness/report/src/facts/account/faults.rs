@@ -22,7 +22,10 @@ pub(super) fn outages(scene: &Scene<'_, '_>) -> Vec<Fact> {
                 continue;
             }
 
-            let restart = restart_time(replica, outage.loaded_at).filter(|at| scene.period.contains(at));
+            // Another outage can keep the host down beyond the time at which it would have loaded its state.
+            let load_times =
+                std::iter::successors(Some(outage.loaded_at), |at| Some(replica.outage_at(*at)?.loaded_at));
+            let restart = load_times.last().filter(|at| scene.period.contains(at));
             let ends_last_copy = replica.copies_at(last_moment).any(|copy| replica.copy_after(copy).is_none());
             if restart.is_some_and(|at| has_lost_state(scene, replica, last_moment, at)) {
                 facts.push(Fact { states: scene.states(replica, last_moment), ..stop });
@@ -48,12 +51,6 @@ pub(super) fn pauses(scene: &Scene<'_, '_>) -> Vec<Fact> {
     }
     facts.retain(|fact| fact.at <= *scene.period.end());
     facts
-}
-
-/// Returns when a host had loaded its state. Another outage can keep it down beyond `loaded_at`.
-fn restart_time(replica: &Replica<'_>, loaded_at: Duration) -> Option<Duration> {
-    let times = std::iter::successors(Some(loaded_at), |at| Some(replica.outage_at(*at)?.loaded_at));
-    times.last()
 }
 
 /// Compares the state of a host before it stopped with its state after the restart.
@@ -121,7 +118,8 @@ pub(super) fn stopped_messages(scene: &Scene<'_, '_>, facts: &[Fact]) -> Vec<Fac
     let mut links = BTreeSet::new();
     messages.retain(|message| links.insert((message.sender, message.receiver, message.parents.operation)));
     let to_fact = |message: &CausedMessage<'_>| {
-        let fact = Fact::new(message.stopped_by?.at, message.sender, FactKind::Blocked(message.stopped_by?.family));
+        let stop = message.stopped_by?;
+        let fact = Fact::new(stop.at, message.sender, FactKind::Blocked(stop.family));
         Some(Fact {
             operation: message.parents.operation,
             peers: vec![message.receiver.to_owned()],

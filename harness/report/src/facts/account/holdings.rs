@@ -84,6 +84,7 @@ impl Write {
             entries.filter(|entry| self.is_entry(entry)).map(|own| (own.index, own.term)).collect();
         let own_copies = scene.copies().filter(|copy| copy.stored_by.operation == self.operation());
         let first_copy = own_copies.min_by_key(|copy| copy.states.start);
+        let delete = scene.operation(self.operation()).filter(|_| matches!(self, Write::Delete(_)));
 
         let mut holdings = Vec::new();
         for replica in &scene.replicas {
@@ -102,7 +103,9 @@ impl Write {
                 if self.is_in(scene, copy, first_copy) {
                     let own = holding(copy.period.clone(), Some(copy.states.clone()), copy.stored_by);
                     holdings.push(Holding { place: copy.place, is_cached: copy.value.is_cached, ..own });
-                } else if self.has_removed(scene, replica, copy) {
+                } else if delete.is_some_and(|delete| delete.invocation.time <= copy.period.end)
+                    && replica.is_removed(copy)
+                {
                     let next = replica.copy_after(copy);
                     let period = copy.period.end..next.map_or(FOREVER, |next| next.period.start);
                     let states = copy.states.end..next.map_or(usize::MAX, |next| next.states.start);
@@ -144,11 +147,6 @@ impl Write {
             }
             _ => self.is(&copy.value),
         }
-    }
-
-    fn has_removed(&self, scene: &Scene<'_, '_>, replica: &Replica<'_>, copy: &ValueCopy<'_>) -> bool {
-        let delete = scene.operation(self.operation()).filter(|_| matches!(self, Write::Delete(_)));
-        delete.is_some_and(|delete| delete.invocation.time <= copy.period.end) && replica.is_removed(copy)
     }
 }
 

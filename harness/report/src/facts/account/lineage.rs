@@ -6,16 +6,13 @@ use std::ops::Deref;
 use netsplit_runtime::causes::{MessageId, Parents};
 
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{self, DeliveryOutcome, TracedMessage, host_name};
-use crate::plan::CLIENTS;
+use crate::facts::message_trace::{self, DeliveryOutcome, TracedMessage};
 
 /// A message, and the work that its sender was doing. Its send time is the time at which it left the node's code.
 #[derive(Clone, Debug)]
 pub(crate) struct CausedMessage<'r> {
     /// The position in the [`Lineage`].
     pub(crate) position: usize,
-    pub(crate) sender: &'r str,
-    pub(crate) receiver: &'r str,
     pub(crate) parents: Parents,
     /// Whether the network made the message as a copy of an earlier one.
     pub(crate) is_duplicate: bool,
@@ -36,10 +33,6 @@ impl CausedMessage<'_> {
     pub(super) fn repeats(&self, earlier: &CausedMessage<'_>) -> bool {
         let is_resent = self.connection != earlier.connection && self.text() == earlier.text();
         self.is_request() && self.position != earlier.position && (self.is_duplicate || is_resent)
-    }
-
-    pub(crate) fn involves_clients(&self) -> bool {
-        [self.sender, self.receiver].contains(&CLIENTS)
     }
 
     /// Returns whether the message is between two hosts, in either direction.
@@ -133,12 +126,12 @@ impl<'r> Deref for Lineage<'r> {
 
 impl<'r> Lineage<'r> {
     pub(crate) fn new(context: &ReportContext<'r>) -> Lineage<'r> {
-        let causes = &context.recording.contents.annotations.causes;
+        let causes = &context.annotations().causes;
         let mut lineage = Lineage { has_only_gossip: causes.has_only_gossip, ..Lineage::default() };
         let mut frames = causes.messages_with_ids().peekable();
 
         for trace in message_trace::trace_messages(context, |_, _| true) {
-            let write = lineage.wrap(context, trace, Parents::default());
+            let write = lineage.wrap(trace, Parents::default());
             while let Some((id, sent)) = frames.next_if(|(_, sent)| sent.log_index == write.log_index) {
                 let mut frame =
                     CausedMessage { parents: sent.parents, is_duplicate: sent.is_duplicate, ..write.clone() };
@@ -159,25 +152,16 @@ impl<'r> Lineage<'r> {
         }
 
         for request in &causes.unsent_requests {
-            let message = message_trace::trace_unsent(context, request)
-                .map(|trace| lineage.wrap(context, trace, request.parents));
+            let message =
+                message_trace::trace_unsent(context, request).map(|trace| lineage.wrap(trace, request.parents));
             lineage.messages.extend(message);
         }
         lineage
     }
 
     /// Prepares a message for the next position.
-    fn wrap(&self, context: &ReportContext<'r>, trace: TracedMessage<'r>, parents: Parents) -> CausedMessage<'r> {
-        CausedMessage {
-            position: self.len(),
-            sender: host_name(context, trace.from),
-            receiver: host_name(context, trace.to),
-            parents,
-            is_duplicate: false,
-            label: None,
-            frame_position: 0,
-            trace,
-        }
+    fn wrap(&self, trace: TracedMessage<'r>, parents: Parents) -> CausedMessage<'r> {
+        CausedMessage { position: self.len(), parents, is_duplicate: false, label: None, frame_position: 0, trace }
     }
 
     fn find(&self, id: Option<MessageId>) -> Option<&CausedMessage<'r>> {

@@ -37,6 +37,7 @@ pub use fact::{Entry, Fact, FactKind, HostState};
 pub use holdings::Write;
 use lineage::{CausedMessage, Lineage};
 pub use loss::Loss;
+use operations::last_event_time;
 use scene::Scene;
 
 /// The events that led to the first anomaly of a run.
@@ -108,12 +109,15 @@ impl<'r> Account<'r> {
     /// Returns the time from the first to the last of the facts, operations and messages.
     pub fn period(&self, context: &ReportContext<'_>) -> RangeInclusive<Duration> {
         let operations = context.operations_at(&self.operations);
-        let events = operations.flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
-
-        let mut times: Vec<Duration> = events.map(|event| event.time).collect();
+        let mut times: Vec<_> = operations.flat_map(|own| [own.invocation.time, last_event_time(own)]).collect();
         times.extend(self.facts.iter().flat_map(|fact| [fact.at, fact.until]));
         times.extend(self.messages.iter().map(|message| message.sent_at));
         times.iter().copied().min().unwrap_or_default()..=times.iter().copied().max().unwrap_or_default()
+    }
+
+    /// Returns the values that all replicas held.
+    pub(crate) fn copies(&self) -> impl Iterator<Item = &ValueCopy<'r>> {
+        self.replicas.iter().flat_map(|replica| &replica.copies)
     }
 
     /// Returns the values that the operations found.
@@ -123,11 +127,10 @@ impl<'r> Account<'r> {
 
     /// Returns whether a replica chose between two values, so that their versions matter.
     pub(crate) fn has_conflict(&self) -> bool {
-        let mut copies = self.replicas.iter().flat_map(|replica| &replica.copies);
         let is_replaced =
             |copy: &ValueCopy<'_>| self.missed_value.as_ref() == Some(&copy.value.text) && copy.states.end < usize::MAX;
         self.operations.is_empty()
-            || copies.any(|copy| is_replaced(copy) || !copy.value.siblings.is_empty())
+            || self.copies().any(|copy| is_replaced(copy) || !copy.value.siblings.is_empty())
             || self.facts.iter().any(|fact| matches!(fact.kind, FactKind::Rejected { .. }))
     }
 

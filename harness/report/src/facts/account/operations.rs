@@ -153,7 +153,7 @@ impl<'r> MissedWrite<'r> {
 
 /// Returns whether a transaction read a list without `element`, or else appended to the list after `write`.
 fn may_miss(observer: &Operation<'_>, write: &Operation<'_>, key: &Value, element: &Value) -> bool {
-    let Outcome::Ok(result) = observer.outcome() else { return false };
+    let Some(result) = observer.response() else { return false };
     match transaction_steps(result, "r").find(|(own_key, _)| *own_key == key) {
         Some((_, list)) => !precedes(observer, write) && !list.as_list().unwrap_or_default().contains(element),
         None => precedes(write, observer) && transaction_steps(result, "append").any(|(own_key, _)| own_key == key),
@@ -171,7 +171,7 @@ pub(super) fn order_witnesses(context: &ReportContext<'_>, transactions: &[&Oper
 
     let witnesses = appends.iter().filter(|(_, elements)| elements.len() > 1).filter_map(|(key, elements)| {
         let seen_count = |reader: &&Operation<'_>| {
-            let Outcome::Ok(result) = reader.outcome() else { return 0 };
+            let Some(result) = reader.response() else { return 0 };
             let list = transaction_steps(result, "r").filter(|(own_key, _)| own_key == key).last();
             let list = list.and_then(|(_, list)| list.as_list()).unwrap_or_default();
             elements.values().filter(|element| list.contains(element)).count()
@@ -209,13 +209,9 @@ pub(crate) fn only_observes(operation: &Operation<'_>) -> bool {
 
 /// Returns the single value that an operation wrote or may have written.
 pub(crate) fn written_value(operation: &Operation<'_>) -> Option<String> {
-    let has_no_effect = match operation.outcome() {
-        Outcome::Ok(result) => result.as_refused().is_some(),
-        Outcome::Fail => true,
-        Outcome::Info => false,
-    };
+    let has_no_effect = operation.outcome() == Outcome::Fail || only_observes(operation);
     let argument = &operation.invocation.value;
-    if has_no_effect || is_read(operation) || argument.is_nil() {
+    if has_no_effect || argument.is_nil() {
         return None;
     }
     match (operation.f(), argument.as_list()) {
@@ -226,7 +222,7 @@ pub(crate) fn written_value(operation: &Operation<'_>) -> Option<String> {
 }
 
 /// Returns the value that a conditional write must find.
-pub(super) fn expected_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
+fn expected_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
     match operation.f() {
         "cas" => operation.invocation.value.as_list()?.first(),
         "claim" | "create" => Some(&Value::Nil),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::StateChange;
@@ -57,7 +57,6 @@ impl<'s, 'r> Scene<'s, 'r> {
             return None;
         }
 
-        let missed = MissedWrite::find(context, evidence);
         let mut scene = Scene {
             context,
             violation: find_violation(context, evidence),
@@ -66,7 +65,7 @@ impl<'s, 'r> Scene<'s, 'r> {
                 || evidence.anomaly == "lost" && operations.iter().any(|operation| operation.f() == "increment")
                 || context.case.workload.needs.contains(&Offer::Pings),
             operations,
-            missed: missed.clone(),
+            missed: MissedWrite::find(context, evidence),
             anomaly: &evidence.anomaly,
             keys: BTreeSet::new(),
             period: Duration::ZERO..=context.end,
@@ -76,9 +75,9 @@ impl<'s, 'r> Scene<'s, 'r> {
 
         let disputed_step =
             transactions::steps(context).into_iter().find(|step| Some(step.id) == scene.disputed_item());
-        let missed_indexes = missed.iter().flat_map(|missed| [missed.write.index(), missed.observer.index()]);
-        scene.add_operations(missed_indexes.chain(disputed_step.map(|step| step.operation)));
-        scene.keys = scene.find_keys(missed.as_ref());
+        let missed_indexes = scene.missed.as_ref().map(|missed| [missed.write.index(), missed.observer.index()]);
+        scene.add_operations(missed_indexes.into_iter().flatten().chain(disputed_step.map(|step| step.operation)));
+        scene.keys = scene.find_keys();
         scene.add_operations(scene.witnesses.clone());
         scene.load_replicas();
         Some(scene)
@@ -114,11 +113,11 @@ impl<'s, 'r> Scene<'s, 'r> {
     }
 
     /// Returns the keys of the counterexample. If it names none, a service with very few keys shows them all.
-    fn find_keys(&self, missed: Option<&MissedWrite<'_>>) -> BTreeSet<String> {
+    fn find_keys(&self) -> BTreeSet<String> {
         if self.disputed_index().is_some() {
             return BTreeSet::new();
         }
-        if let Some(missed) = missed.filter(|missed| precedes(&missed.witness, &missed.observer)) {
+        if let Some(missed) = self.missed.as_ref().filter(|missed| precedes(&missed.witness, &missed.observer)) {
             return keys_of_write(self.context, missed);
         }
 
@@ -214,7 +213,7 @@ impl<'s, 'r> Scene<'s, 'r> {
 
     /// Returns the operation among the parents, unless it was over. A task can outlive its operation and work for others.
     pub(super) fn running_operation(&self, parents: Parents, at: Duration) -> Option<u64> {
-        let operation = self.context.operation(parents.operation?)?;
+        let operation = self.context.operation(parents.operation)?;
         let is_duplicate = self.messages.trigger(parents).is_some_and(|message| message.is_duplicate);
         (at <= self.context.end_time(operation) || is_duplicate).then(|| operation.index())
     }
@@ -287,7 +286,7 @@ fn concerns_key(operation: &Operation<'_>, key: &str) -> bool {
     let argument = &operation.invocation.value;
     includes(&operation.invocation.key, key)
         || argument.as_list().is_some_and(|steps| steps.len() <= MAX_STEPS && includes(argument, key))
-        || matches!(operation.outcome(), Outcome::Ok(result) if result.as_map().is_some() && includes(result, key))
+        || operation.response().is_some_and(|result| result.as_map().is_some() && includes(result, key))
 }
 
 /// Returns the keys under which a node reported a value for which `is_match` returns true.

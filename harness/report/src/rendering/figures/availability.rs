@@ -9,8 +9,8 @@ use super::axis::Axis;
 use super::rates::{Buckets, OUTCOME_CLASSES, count_outcomes, render_run_chart};
 use super::shapes::render_host_lane;
 use crate::facts::context::ReportContext;
-use crate::judge::total_operations;
 use crate::rendering::document::Block;
+use crate::rendering::sections::statistics::outcome_cells;
 use crate::rendering::table::captioned::CaptionedTable;
 use crate::sentences::formatting;
 
@@ -52,14 +52,12 @@ fn build_table(context: &ReportContext<'_>) -> CaptionedTable {
     );
     for (window, fault) in context.results.stats.windows.iter().zip(context.faults()) {
         for (node, summary) in &window.per_node {
-            let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];
             let row_label = format!(
                 "{} {}: {node}",
                 formatting::format_timestamp(fault.start_time),
                 formatting::truncate_to(&fault.label, 60)
             );
-            let cells = std::iter::once(row_label).chain(counts.iter().map(u64::to_string));
-            table.add_row(cells.chain([formatting::format_percent(summary.availability_permille)]));
+            table.add_row(outcome_cells(row_label, summary));
         }
     }
     table.truncated(MAX_ROWS)
@@ -89,7 +87,8 @@ fn bar_paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -
         let (x, end_x) = (axis.x(bucket_start), axis.x(bucket_start + buckets.width));
         let width = end_x.saturating_sub(x + 1).max(1);
         for (index, node) in nodes.iter().enumerate() {
-            let counts = count_outcomes(operations.iter().filter(|operation| operation.node() == *node));
+            let requests: Vec<_> = operations.iter().copied().filter(|operation| operation.node() == *node).collect();
+            let counts = count_outcomes(&requests);
             let total = counts.iter().sum::<u64>().max(1);
             let baseline = top + LANE_HEIGHT * (index as u64 + 1);
             let mut count_below = 0;

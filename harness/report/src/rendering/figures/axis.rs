@@ -8,6 +8,7 @@ use std::time::Duration;
 use maud::{Markup, html};
 
 use crate::facts::context::ReportContext;
+use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting;
 
 /// The width of a figure, in SVG view box units.
@@ -144,7 +145,7 @@ impl Axis {
 
     /// Returns the y coordinate of the plot's top edge, which is below the fault labels.
     pub(crate) fn plot_top(&self, context: &ReportContext<'_>) -> u64 {
-        let line_count = self.layout_bands(context).iter().map(|band| band.label_line + 1).max().unwrap_or(0);
+        let line_count = self.layout_bands(context).map(|band| band.label_line + 1).max().unwrap_or(0);
         8 + line_count.min(MAX_LABEL_LINES) * LINE_HEIGHT
     }
 
@@ -170,12 +171,17 @@ impl Axis {
         }
     }
 
+    /// Returns the faults that overlap the axis.
+    pub(crate) fn visible_faults(&self, context: &ReportContext<'_>) -> impl Iterator<Item = FaultWindow> {
+        context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time))
+    }
+
     /// Returns the x ranges of the effective faults beyond the first [`MAX_LABELED_BANDS`], which are shaded without a
     /// label. Overlapping ranges are merged.
     fn unlabeled_ranges(&self, context: &ReportContext<'_>) -> Vec<(u64, u64)> {
-        let visible_faults =
-            context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time)).skip(MAX_LABELED_BANDS);
-        let mut spans: Vec<(u64, u64)> = visible_faults
+        let mut spans: Vec<_> = self
+            .visible_faults(context)
+            .skip(MAX_LABELED_BANDS)
             .filter(|fault| fault.is_effective)
             .map(|fault| (self.x(fault.start_time), self.x(fault.end_time)))
             .collect();
@@ -190,21 +196,19 @@ impl Axis {
         merged_ranges
     }
 
-    fn layout_bands(&self, context: &ReportContext<'_>) -> Vec<Band> {
+    fn layout_bands(&self, context: &ReportContext<'_>) -> impl Iterator<Item = Band> {
         let mut label_layout = LabelLayout::default();
-        let visible_faults = context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time));
-        let bands = visible_faults.take(MAX_LABELED_BANDS).map(|fault| {
+        self.visible_faults(context).take(MAX_LABELED_BANDS).map(move |fault| {
             let (class, suffix) = if fault.is_effective { ("band", "") } else { ("band missed", " · no effect") };
             let label = format!("{}{suffix}", formatting::truncate_to(&fault.label, 48));
             let x = self.x(fault.start_time);
-            let label_x = (x + 3).min(PLOT_RIGHT.saturating_sub(text_width(&label))).max(PLOT_LEFT);
+            let label_x = label_x(x + 3, &label);
             let label_line = label_layout.place(label_x, label_x + text_width(&label));
             let [from, to] = fault.timestamps();
             let description = format!("{from} – {to}: {}{suffix}", formatting::truncate(&fault.label));
             let width = (self.x(fault.end_time) - x).max(2);
             Band { x, width, label, label_x, description, label_line, class }
-        });
-        bands.collect()
+        })
     }
 }
 
@@ -299,6 +303,11 @@ impl LabelLayout {
     pub(crate) fn line_count(&self) -> u64 {
         self.occupied_ranges.len() as u64
     }
+}
+
+/// Returns the x position of a label that starts at `x`, unless it would extend past the edge of the figure.
+pub(crate) fn label_x(x: u64, label: &str) -> u64 {
+    x.min(PLOT_RIGHT.saturating_sub(text_width(label))).max(PLOT_LEFT)
 }
 
 /// Returns a slight overestimate of a label's width.

@@ -44,9 +44,7 @@ pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
     if skews.len() > MAX_HOSTS {
         let _infallible = write!(caption, " The chart shows the first {MAX_HOSTS} of {} hosts.", skews.len());
     }
-    let figure = Block::Figure(render_chart(context, &skews), caption);
-    let table = Block::collapsed_table("Clock skew as a table", build_table(context, &skews));
-    Some(Block::Subsection("Clock skew".to_owned(), vec![figure, table]))
+    Some(Block::chart("Clock skew", render_chart(context, &skews), caption, build_table(context, &skews)))
 }
 
 /// The clock skew faults of each host.

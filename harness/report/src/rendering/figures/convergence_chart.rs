@@ -50,8 +50,8 @@ pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
 
 /// Returns a short summary of whether the nodes converged.
 fn describe_convergence(context: &ReportContext<'_>, reads: &[FinalRead<'_>]) -> String {
-    let divergent_nodes: Vec<&str> =
-        final_read_nodes(context).filter(|node| count_reads(reads, node, Agreement::Differs) > 0).collect();
+    let divergent_nodes: Vec<_> =
+        context.case.finale_nodes.iter().filter(|node| count_reads(reads, node, Agreement::Differs) > 0).collect();
     if let Some(convergence_time) = convergence::convergence_time(context.case, reads) {
         let agreement = match context.case.finale_nodes.as_slice() {
             [node] => format!("Only {node} was read, so the final reads do not show whether the nodes converged."),
@@ -75,10 +75,6 @@ fn describe_convergence(context: &ReportContext<'_>, reads: &[FinalRead<'_>]) ->
     }
 }
 
-fn final_read_nodes<'a>(context: &ReportContext<'a>) -> impl Iterator<Item = &'a str> {
-    context.case.finale_nodes.iter().map(String::as_str)
-}
-
 fn count_reads(reads: &[FinalRead<'_>], node: &str, agreement: Agreement) -> usize {
     reads.iter().filter(|read| read.node == node && read.agreement == agreement).count()
 }
@@ -86,12 +82,12 @@ fn count_reads(reads: &[FinalRead<'_>], node: &str, agreement: Agreement) -> usi
 fn build_final_reads_table(context: &ReportContext<'_>, reads: &[FinalRead<'_>]) -> CaptionedTable {
     let headers = ["node", "agrees", "differs", "failed", "last response"];
     let mut table = CaptionedTable::new_numeric("Final reads at each node", &headers);
-    for node in final_read_nodes(context) {
+    for node in &context.case.finale_nodes {
         let answered_reads = reads.iter().filter(|read| read.node == node && read.agreement != Agreement::Unanswered);
         let last_response =
             answered_reads.map(|read| read.at).max().map_or_else(|| "never".to_owned(), formatting::format_timestamp);
         let read_counts = DOT_STYLES.map(|(agreement, ..)| count_reads(reads, node, agreement).to_string());
-        table.add_row(std::iter::once(node.to_owned()).chain(read_counts).chain([last_response]));
+        table.add_row(std::iter::once(node.clone()).chain(read_counts).chain([last_response]));
     }
     table.truncated(60)
 }
@@ -99,7 +95,7 @@ fn build_final_reads_table(context: &ReportContext<'_>, reads: &[FinalRead<'_>])
 /// Renders the SVG chart with one lane for each node. Only one in `sample_interval` reads is plotted.
 fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_interval: usize) -> Markup {
     let axis = Axis::new(context.heal_time(), context.end);
-    let nodes: Vec<&str> = final_read_nodes(context).take(MAX_CHART_NODES).collect();
+    let nodes: Vec<_> = context.case.finale_nodes.iter().take(MAX_CHART_NODES).collect();
     let (top, bottom) = (8, 8 + LANE_HEIGHT * nodes.len() as u64);
     let dot_position = |read: &FinalRead<'_>, y_offset: u64| {
         let lane = nodes.iter().position(|node| *node == read.node)?;

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use netsplit_checker::Operation;
 
 use super::axis::{Axis, PLOT_LEFT, PLOT_RIGHT};
-use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, outcome_index, render_run_chart};
+use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, render_run_chart};
 use super::shapes::render_dots;
 use crate::facts::context::ReportContext;
 use crate::rendering::document::Block;
@@ -39,9 +39,12 @@ pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
         let _infallible = write!(caption, " The chart shows 1 in {sample_stride} operations.");
     }
     let buckets = Buckets::new(context);
-    let figure = Block::Figure(render_chart(context, &buckets, &samples, sample_stride), caption);
-    let table = Block::collapsed_table("Latency as a table", build_table(&buckets));
-    Some(Block::Subsection("Latency".to_owned(), vec![figure, table]))
+    Some(Block::chart(
+        "Latency",
+        render_chart(context, &buckets, &samples, sample_stride),
+        caption,
+        build_table(&buckets),
+    ))
 }
 
 fn operation_latency(operation: &Operation<'_>) -> Option<Duration> {
@@ -82,16 +85,16 @@ fn render_chart(
     let decades = decade_count(max_latency);
     let axis = Axis::new(Duration::ZERO, context.end);
     let bottom = axis.plot_top(context) + PLOT_HEIGHT;
-    let latency_to_y = |latency: Duration| bottom - log_height(latency, decades);
+    let latency_to_y = |latency: Duration| bottom - log_height(latency, decades.into());
     let quantiles = percentiles_by_bucket(buckets);
     let plot = html! {
         @for decade in 0..=decades {
-            @let grid_y = bottom - PLOT_HEIGHT * decade / decades;
+            @let grid_y = bottom - PLOT_HEIGHT * u64::from(decade) / u64::from(decades);
             line.grid x1=(PLOT_LEFT) y1=(grid_y) x2=(PLOT_RIGHT) y2=(grid_y) {}
-            text.lanelabel x="4" y=(grid_y + 4) { (formatting::format_duration(Duration::from_millis(10_u64.pow(u32::try_from(decade).expect("there are few decades"))))) }
+            text.lanelabel x="4" y=(grid_y + 4) { (formatting::format_duration(Duration::from_millis(10_u64.pow(decade)))) }
         }
-        @for (outcome, class) in OUTCOME_CLASSES.iter().enumerate() {
-            @let shown = samples.iter().step_by(sample_stride).filter(|(operation, _)| outcome_index(operation) == outcome);
+        @for class in OUTCOME_CLASSES {
+            @let shown = samples.iter().step_by(sample_stride).filter(|(operation, _)| formatting::outcome_class(operation) == class);
             (render_dots(class, shown.map(|(operation, latency)| (axis.x(operation.invocation.time), latency_to_y(*latency)))))
         }
         @for (index, percent) in PERCENTILES.iter().enumerate() {
@@ -127,8 +130,8 @@ fn percentile_path(
 }
 
 /// Returns the number of powers of ten, starting at 1 ms, that the y axis needs to cover `max_latency`.
-fn decade_count(max_latency: Duration) -> u64 {
-    (1..9).find(|&decade| max_latency.as_millis() <= 10_u128.pow(decade)).unwrap_or(9).into()
+fn decade_count(max_latency: Duration) -> u32 {
+    (1..9).find(|&decade| max_latency.as_millis() <= 10_u128.pow(decade)).unwrap_or(9)
 }
 
 /// Returns the height of a latency on the logarithmic scale. The logarithm is interpolated linearly between powers of

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use maud::{Markup, html};
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 use netsplit_core::plan::to_millis;
 
 use super::axis::{Axis, WIDTH};
 use crate::facts::context::ReportContext;
 use crate::rendering::document::Block;
 use crate::rendering::table::captioned::CaptionedTable;
-use crate::sentences::formatting;
+use crate::sentences::formatting::{format_millis, format_timestamp, outcome_class};
 
 /// The minimum width of a time bucket. The actual width is a multiple of this value.
 const MIN_BUCKET_WIDTH_MS: u64 = 500;
@@ -26,7 +26,7 @@ pub(crate) struct Buckets<'s, 'a> {
     /// The duration of each bucket.
     pub(crate) width: Duration,
     /// The operations of each bucket, in chronological order of the buckets.
-    pub(crate) operations_by_bucket: Vec<Vec<&'s Operation<'a>>>,
+    operations_by_bucket: Vec<Vec<&'s Operation<'a>>>,
 }
 
 impl<'s, 'a> Buckets<'s, 'a> {
@@ -47,28 +47,13 @@ impl<'s, 'a> Buckets<'s, 'a> {
 
     /// Iterates over the buckets, yielding the start time and the operations of each bucket.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Duration, &[&'s Operation<'a>])> {
-        self.operations_by_bucket.iter().enumerate().map(|(index, operations)| {
-            (self.width * u32::try_from(index).expect("there are few buckets"), operations.as_slice())
-        })
-    }
-}
-
-/// Returns the index of the operation's outcome in [`OUTCOME_CLASSES`].
-pub(crate) fn outcome_index(operation: &Operation<'_>) -> usize {
-    match operation.outcome() {
-        Outcome::Ok(_) => 0,
-        Outcome::Fail => 1,
-        Outcome::Info => 2,
+        (0..).zip(&self.operations_by_bucket).map(|(index, operations)| (self.width * index, operations.as_slice()))
     }
 }
 
 /// Counts the operations that ended with `ok`, `fail` and `info`, in that order.
-pub(crate) fn count_outcomes<'s, 'a: 's>(operations: impl IntoIterator<Item = &'s &'s Operation<'a>>) -> [u64; 3] {
-    let mut counts = [0; 3];
-    for operation in operations {
-        counts[outcome_index(operation)] += 1;
-    }
-    counts
+pub(crate) fn count_outcomes(operations: &[&Operation<'_>]) -> [u64; 3] {
+    OUTCOME_CLASSES.map(|class| operations.iter().filter(|own| outcome_class(own) == class).count() as u64)
 }
 
 /// Returns the chart and its data table.
@@ -78,19 +63,17 @@ pub(crate) fn subsection(context: &ReportContext<'_>) -> Block {
         "Operations per {}, by start time. Each bar stacks ok, fail (hollow) and info (amber, dashed). Shaded \
          areas are faults, with dashed edges if the fault had no effect. All faults end at the dotted line ({}). \
          The settle time and the final reads follow.",
-        formatting::format_millis(buckets.width),
-        formatting::format_timestamp(context.heal_time())
+        format_millis(buckets.width),
+        format_timestamp(context.heal_time())
     );
-    let figure = Block::Figure(render_chart(context, &buckets), caption);
-    let table = Block::collapsed_table("Outcomes as a table", build_table(&buckets));
-    Block::Subsection("Outcomes".to_owned(), vec![figure, table])
+    Block::chart("Outcomes", render_chart(context, &buckets), caption, build_table(&buckets))
 }
 
 fn build_table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
     let mut table = CaptionedTable::new_numeric("Operations by start time", &["from", "ok", "fail", "info"]);
     for (bucket_start, operations) in buckets.iter().filter(|(_, operations)| !operations.is_empty()) {
         table.add_row(
-            std::iter::once(formatting::format_timestamp(bucket_start))
+            std::iter::once(format_timestamp(bucket_start))
                 .chain(count_outcomes(operations).map(|count| count.to_string())),
         );
     }
@@ -109,7 +92,7 @@ fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Marku
             @let (x, end_x) = (axis.x(bucket_start), axis.x(bucket_start + buckets.width));
             @let counts = count_outcomes(operations);
             g {
-                title { (formatting::format_timestamp(bucket_start)) ": " (counts[0]) " ok, " (counts[1]) " fail, " (counts[2]) " info" }
+                title { (format_timestamp(bucket_start)) ": " (counts[0]) " ok, " (counts[1]) " fail, " (counts[2]) " info" }
                 @for (index, class) in OUTCOME_CLASSES.iter().enumerate() {
                     @let count_below: u64 = counts[..index].iter().sum();
                     @let bar_height = count_to_height(count_below + counts[index]) - count_to_height(count_below);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use maud::{Markup, html};
 use netsplit_checker::{Evidence, Operation, Value};
 
-use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, text_width};
+use super::axis::{Axis, LINE_HEIGHT, LabelLayout, WIDTH, label_x, text_width};
 use super::shapes::{BADGE_SIZE, cross, render_badge};
 use crate::facts::context::ReportContext;
 use crate::facts::orders::LegalOrder;
@@ -23,7 +23,7 @@ const MAX_LANES: usize = 16;
 const MAX_LABEL_CHARS: usize = 52;
 const BAR_HEIGHT: u64 = 12;
 /// If an operation takes longer than this duration, the timeline shows only its start and end.
-pub(crate) const LONG_OPERATION_THRESHOLD: Duration = Duration::from_secs(3);
+const LONG_OPERATION_THRESHOLD: Duration = Duration::from_secs(3);
 /// The duration that is always shown at each end of a long operation and at the start of a fault.
 const MIN_VISIBLE_DURATION: Duration = Duration::from_millis(250);
 
@@ -60,7 +60,8 @@ pub(crate) fn render_figure(
     marks: &Marks<'_>,
 ) -> Block {
     let axis = Axis::covering(required_spans(context, operations));
-    let (visible_operations, omitted_count) = select_operations(context, &axis, operations, max_other_operations);
+    let (visible_operations, omitted_count) =
+        select_operations(context, &axis, operations, scope, max_other_operations);
     let top = axis.plot_top(context);
     let lanes = layout_lanes(context, &axis, &visible_operations, &scope.operations, marks.names, top + 6);
     let bottom = lanes.last().map_or(top, |lane| lane.top + lane.height) + 4;
@@ -103,9 +104,7 @@ fn legend(
     counterexample_len: usize,
 ) -> Vec<&'static str> {
     let [has_ok, has_fail, has_info] = super::rates::count_outcomes(visible_operations).map(|count| count > 0);
-    let has_visible_fault = |effective| {
-        context.faults().any(|fault| fault.is_effective == effective && axis.overlaps(fault.start_time, fault.end_time))
-    };
+    let has_visible_fault = |effective| axis.visible_faults(context).any(|fault| fault.is_effective == effective);
     let symbols = [
         (has_ok, "A filled bar succeeded (ok)."),
         (has_fail, "A hollow bar failed and had no effect (fail)."),
@@ -160,19 +159,16 @@ fn select_operations<'s, 'a>(
     context: &'s ReportContext<'a>,
     axis: &Axis,
     operations: &[&'s Operation<'a>],
+    scope: &LinkScope,
     max_other_operations: usize,
 ) -> (Vec<&'s Operation<'a>>, usize) {
     let keys: BTreeSet<&Value> = operations.iter().map(|operation| &operation.invocation.key).collect();
     let mut processes: BTreeSet<u64> = operations.iter().map(|operation| operation.process()).collect();
-    let counterexample_indices: BTreeSet<u64> = operations.iter().map(|operation| operation.index()).collect();
     let mut visible_operations = operations.to_vec();
     let mut omitted_count = 0;
     for operation in &context.operations {
         let is_off_axis = !axis.overlaps(operation.invocation.time, context.end_time(operation));
-        if is_off_axis
-            || counterexample_indices.contains(&operation.index())
-            || !keys.contains(&operation.invocation.key)
-        {
+        if is_off_axis || scope.operations.contains(&operation.index()) || !keys.contains(&operation.invocation.key) {
             continue;
         }
         let has_lane = processes.contains(&operation.process()) || processes.len() < MAX_LANES;
@@ -206,7 +202,7 @@ fn layout_lanes<'s, 'a>(
         for operation in operations {
             let label = counterexample_indices.contains(&operation.index()).then(|| {
                 let label = operation_label(context, operation, names);
-                let x = label_x(axis, operation, &label);
+                let x = label_x(axis.x(operation.invocation.time), &label);
                 let label_line = label_layout.place(x, x + text_width(&label));
                 (label, x, label_line)
             });
@@ -223,14 +219,8 @@ fn operation_label(context: &ReportContext<'_>, operation: &Operation<'_>, names
     let text = names.all().iter().fold(formatting::format_request_and_response(context, operation), |text, named| {
         text.replace(&format!("\"{}\"", named.value), named.name)
     });
-    let node = operation.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));
+    let node = formatting::node_suffix(operation);
     format!("#{} {}{node}", operation.index(), formatting::truncate_to(&text, MAX_LABEL_CHARS))
-}
-
-/// Returns the x position of a label. The label starts above the start of its bar, unless it would extend past the edge
-/// of the figure.
-fn label_x(axis: &Axis, operation: &Operation<'_>, label: &str) -> u64 {
-    axis.x(operation.invocation.time).min(PLOT_RIGHT.saturating_sub(text_width(label))).max(PLOT_LEFT)
 }
 
 fn render_lane(

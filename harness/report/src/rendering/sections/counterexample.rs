@@ -10,6 +10,7 @@ use crate::facts::orders::{LegalOrder, OrderChecker};
 use crate::rendering::document::{Block, LinkScope, Section};
 use crate::rendering::figures::{account, timeline};
 use crate::rendering::table::captioned::{CaptionedTable, RowAttributes};
+use crate::sentences::formatting::{format_count, format_response, format_timestamp, truncate, truncate_to};
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
 use crate::sentences::{anomaly, explanation, formatting};
@@ -113,7 +114,7 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
         )));
     }
     for (index, (checker, evidence)) in context.results.evidence().enumerate().take(MAX_COUNTEREXAMPLES).skip(1) {
-        let counterexample = Counterexample::new(context, index + 1, checker, evidence, OTHER_COUNTEREXAMPLE_LIMITS);
+        let counterexample = Counterexample::new(context, index + 1, checker, evidence);
         let mut counterexample_blocks =
             vec![Block::Text(format!("Checker {checker}: {}.", anomaly::description(context, evidence)))];
         counterexample_blocks.extend(counterexample.overview_blocks(TimelinePosition::Section));
@@ -123,22 +124,17 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
             vec![Block::Scoped(counterexample.link_scope, counterexample_blocks)],
         ));
     }
-    Some(Section::new("others", formatting::format_count(violation_count - 1, "more violation"), blocks))
+    Some(Section::new("others", format_count(violation_count - 1, "more violation"), blocks))
 }
 
 impl<'s, 'a> Counterexample<'s, 'a> {
     fn first(context: &'s ReportContext<'a>) -> Option<Self> {
         let (checker, evidence) = context.counterexample()?;
-        Some(Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS))
+        Some(Counterexample::new(context, 1, checker, evidence))
     }
 
-    fn new(
-        context: &'s ReportContext<'a>,
-        ordinal: usize,
-        checker: &'a str,
-        evidence: &'a Evidence,
-        limits: DetailLimits,
-    ) -> Counterexample<'s, 'a> {
+    fn new(context: &'s ReportContext<'a>, ordinal: usize, checker: &'a str, evidence: &'a Evidence) -> Self {
+        let limits = if ordinal == 1 { FIRST_COUNTEREXAMPLE_LIMITS } else { OTHER_COUNTEREXAMPLE_LIMITS };
         let mut operations = counterexample_operations(context, evidence);
         let total_count = operations.len();
         // The anomalous operation is usually last, so keep it even if truncation would remove it.
@@ -158,7 +154,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
     /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
     fn overview_blocks(&self, timeline_position: TimelinePosition) -> Vec<Block> {
         if self.operations.is_empty() {
-            return vec![Block::Text(formatting::truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
+            return vec![Block::Text(truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
         }
 
         let mut table = operations_table(self.context, self.evidence, &self.operations);
@@ -206,16 +202,11 @@ impl<'s, 'a> Counterexample<'s, 'a> {
     /// Returns the steps of the explanation, truncated to the limits.
     fn steps(&self) -> Vec<String> {
         let steps = explanation::explanation_steps(self.context, self.checker, self.evidence, &self.operations);
-        let mut shown_steps: Vec<String> = steps
-            .iter()
-            .take(self.limits.max_steps)
-            .map(|step| formatting::truncate_to(step, MAX_STEP_CHARS))
-            .collect();
-        if steps.len() > self.limits.max_steps {
-            let omitted_steps = formatting::format_count(steps.len() - self.limits.max_steps, "step");
-            shown_steps.push(format!("Omitted: {omitted_steps}. See results.json for the full explanation."));
-        }
-        shown_steps
+        let omitted_count = steps.len().saturating_sub(self.limits.max_steps);
+        let note = (omitted_count > 0).then(|| {
+            format!("Omitted: {}. See results.json for the full explanation.", format_count(omitted_count, "step"))
+        });
+        steps.iter().take(self.limits.max_steps).map(|step| truncate_to(step, MAX_STEP_CHARS)).chain(note).collect()
     }
 }
 
@@ -226,7 +217,7 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
     for operation in operations {
         let is_culprit = evidence.culprit == Some(operation.index());
         let completion_text =
-            operation.completion.map_or_else(|| "never".to_owned(), |event| formatting::format_timestamp(event.time));
+            operation.completion.map_or_else(|| "never".to_owned(), |event| format_timestamp(event.time));
         let class = if is_culprit { "culprit" } else { "" };
         table.push(
             RowAttributes { operation: Some(operation.index()), x_position: None, class },
@@ -234,12 +225,11 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
                 format!("#{}", operation.index()),
                 operation.process().to_string(),
                 operation.invocation.node.as_deref().unwrap_or("–").to_owned(),
-                formatting::format_timestamp(operation.invocation.time),
+                format_timestamp(operation.invocation.time),
                 completion_text,
-                formatting::truncate(&context.format_request(operation)),
+                truncate(&context.format_request(operation)),
                 format!("{}{}", formatting::outcome(operation), if is_culprit { ", anomalous" } else { "" }),
-                formatting::format_response(context, operation)
-                    .map_or_else(|| "–".to_owned(), |response| formatting::truncate(&response)),
+                format_response(context, operation).map_or_else(|| "–".to_owned(), |response| truncate(&response)),
             ],
         );
     }
@@ -249,7 +239,7 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
 /// Returns the name of the anomaly and its key, such as `lost on key "a"`.
 fn anomaly_heading(evidence: &Evidence) -> String {
     match evidence.key.as_str() {
-        "" => formatting::truncate(&evidence.anomaly),
-        key => format!("{} on key {}", formatting::truncate(&evidence.anomaly), formatting::truncate(key)),
+        "" => truncate(&evidence.anomaly),
+        key => format!("{} on key {}", truncate(&evidence.anomaly), truncate(key)),
     }
 }

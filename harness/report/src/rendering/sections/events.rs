@@ -10,19 +10,21 @@ use std::time::Duration;
 
 use maud::html;
 use netsplit_checker::{Evidence, Operation, Value};
+use netsplit_nemesis::Step;
 use serde::Serialize;
 
 use super::node_states;
 use crate::facts::account::operations::last_event_time;
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{self, SearchTerms, TracedMessage, host_name};
-use crate::plan::CLIENTS;
+use crate::facts::message_trace::{SearchTerms, TracedMessage, cuts_off, target_hosts, trace_messages};
 use crate::rendering::document::Block;
 use crate::rendering::figures::axis::Axis;
 use crate::rendering::figures::timeline;
 use crate::rendering::table::captioned::{CaptionedTable, RowAttributes};
-use crate::sentences::formatting;
-use crate::sentences::programs;
+use crate::sentences::formatting::{
+    delivery_note, format_response, format_timestamp, strip_url_hosts, truncate, truncate_to,
+};
+use crate::sentences::programs::cause::is_lost_until_end;
 use crate::sentences::programs::log_relevance::{self, RankedLine, Relevance};
 
 /// The maximum number of rows in the table.
@@ -81,9 +83,16 @@ impl NodeRows {
     fn for_node(context: &ReportContext<'_>, events: &[Event], node: &str) -> NodeRows {
         let mut rows = NodeRows::default();
         let includes_node = |hosts: &[String]| hosts.iter().any(|host| host == node);
+        // A partition without targets affects both ends of each blocked link.
+        let is_affected = |step: &Step| match step.fault.targets() {
+            [] => cuts_off(context, step, node),
+            _ => includes_node(&target_hosts(context, step)),
+        };
         for (row, event) in events.iter().enumerate() {
             match &event.source {
-                Source::Fault { step_id: step, is_end: false } if fault_affects_node(context, *step, node) => {
+                Source::Fault { step_id: step, is_end: false }
+                    if context.fault_step(*step).is_some_and(is_affected) =>
+                {
                     let is_matching_end = |candidate: &Event| matches!(candidate.source, Source::Fault { step_id: id, is_end: true } if id == *step);
                     rows.faults.push((row, events.iter().position(is_matching_end)));
                 }
@@ -92,28 +101,11 @@ impl NodeRows {
                     rows.messages.push((row, format!("to {}", to.join(", "))));
                 }
                 Source::Message { from, to } if includes_node(to) => rows.messages.push((row, format!("from {from}"))),
-                Source::Client(_) | Source::Fault { .. } | Source::Hosts(_) | Source::Message { .. } => {}
+                _ => {}
             }
         }
         rows
     }
-}
-
-/// Returns whether the fault with this step ID affects `node`. A partition without targets affects both ends of each
-/// blocked link.
-fn fault_affects_node(context: &ReportContext<'_>, step: u32, node: &str) -> bool {
-    let Some(step) = context.fault_step(step) else { return false };
-    let targets = message_trace::target_hosts(context, step);
-    if !step.fault.targets().is_empty() {
-        return targets.iter().any(|host| host == node);
-    }
-    let is_link_blocked = |from: &str, to: &str| step.fault.blocks(&targets, from, to);
-    context
-        .case
-        .cluster()
-        .hosts_with_clients()
-        .iter()
-        .any(|other_host| is_link_blocked(node, other_host) || is_link_blocked(other_host, node))
 }
 
 /// One row of the table.
@@ -124,6 +116,12 @@ struct Event {
     text: String,
     /// The index of the operation, if the event is an invocation or a completion.
     operation_index: Option<u64>,
+}
+
+impl Event {
+    fn new(time: Duration, priority: Priority, source: Source, text: String) -> Event {
+        Event { time, priority, source, text, operation_index: None }
+    }
 }
 
 /// Returns the event table and a figure that shows each node's state at the selected event. Returns `None` if
@@ -169,7 +167,8 @@ fn build_table(
 ) -> Option<(Vec<Event>, CaptionedTable)> {
     let window_start = operations.iter().map(|operation| operation.invocation.time).min()?;
     let last_completion_time = operations.iter().map(|operation| last_event_time(operation)).max()?;
-    let window_end = if programs::cause::is_lost_until_end(evidence) { context.end } else { last_completion_time };
+    let window_end = if is_lost_until_end(evidence) { context.end } else { last_completion_time };
+    let window = window_start..=window_end;
     let mut events: Vec<Event> = operations.iter().flat_map(|operation| operation_events(context, operation)).collect();
     events.extend(
         supporting_operations(context, evidence)
@@ -178,19 +177,18 @@ fn build_table(
             .filter(|event| event.time <= window_end),
     );
     events.extend(fault_events(context, window_end));
-    events.extend(exit_events(context, window_start, window_end));
+    events.extend(exit_events(context, &window));
     events.extend(log_events(context, window_start, window_end));
-    events.extend(message_events(context, related_messages(context, operations, terms, window_start..=window_end)));
+    events.extend(message_events(related_messages(context, operations, terms, &window)));
     // If the table is full, events are dropped by priority. Within a priority, the events farthest from any operation
     // or fault start are dropped first.
     let anchor_times = operations.iter().flat_map(|operation| [operation.invocation.time, last_event_time(operation)]);
-    let faults =
-        context.faults().filter(|fault| fault.is_effective && (window_start..=window_end).contains(&fault.start_time));
+    let faults = context.effective_faults(window_end).filter(|fault| window_start <= fault.start_time);
     let anchor_times: Vec<Duration> = anchor_times.chain(faults.map(|fault| fault.start_time)).collect();
     let anchor_distance = |event: &Event| anchor_times.iter().map(|anchor| anchor.abs_diff(event.time)).min();
     let total_count = events.len();
     events.retain(|event| event.priority != Priority::Node(Relevance::Routine));
-    let mut ranked_events: Vec<(usize, Event)> = events.into_iter().enumerate().collect();
+    let mut ranked_events: Vec<_> = events.into_iter().enumerate().collect();
     ranked_events.sort_by_key(|(_, event)| (event.priority, anchor_distance(event), event.time));
     ranked_events.truncate(MAX_EVENTS);
     ranked_events.sort_by_key(|(position, event)| (event.time, *position));
@@ -207,7 +205,7 @@ fn build_table(
         };
         table.push(
             RowAttributes { operation: None, x_position: Some(axis.x(event.time)), class },
-            [formatting::format_timestamp(event.time), event.source.to_string(), event.text.clone()],
+            [format_timestamp(event.time), event.source.to_string(), event.text.clone()],
         );
     }
     Some((events, table))
@@ -228,8 +226,8 @@ fn supporting_operations<'s>(
     })
 }
 
-fn abbreviate(text: &str) -> String {
-    formatting::truncate(&formatting::strip_url_hosts(text))
+pub(super) fn abbreviate(text: &str) -> String {
+    truncate(&strip_url_hosts(text))
 }
 
 /// Returns the events for an operation's invocation and, if present, its completion.
@@ -244,7 +242,7 @@ fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> V
     };
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
     let request_text = format!("#{index}: sends {} to {node}", abbreviate(&context.format_request(operation)));
-    let response = match formatting::format_response(context, operation) {
+    let response = match format_response(context, operation) {
         Some(response) => abbreviate(&response),
         None if operation.is_ok() => "ok".to_owned(),
         None => "outcome unknown".to_owned(),
@@ -255,16 +253,10 @@ fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> V
 
 /// Returns the start and end events of effective faults, up to the time `window_end`.
 fn fault_events(context: &ReportContext<'_>, window_end: Duration) -> Vec<Event> {
-    let effective_faults = context.faults().filter(|fault| fault.is_effective && fault.start_time <= window_end);
-    let events = effective_faults.flat_map(|fault| {
-        let event = |at, is_end, text| Event {
-            time: at,
-            priority: Priority::Fault,
-            source: Source::Fault { step_id: fault.step_id, is_end },
-            text,
-            operation_index: None,
-        };
-        let name = formatting::truncate(&fault.label);
+    let events = context.effective_faults(window_end).flat_map(|fault| {
+        let event =
+            |at, is_end, text| Event::new(at, Priority::Fault, Source::Fault { step_id: fault.step_id, is_end }, text);
+        let name = truncate(&fault.label);
         let end_event = (fault.end_time > fault.start_time && fault.end_time <= window_end)
             .then(|| event(fault.end_time, true, format!("ended: {name}")));
         std::iter::once(event(fault.start_time, false, name)).chain(end_event)
@@ -273,20 +265,17 @@ fn fault_events(context: &ReportContext<'_>, window_end: Duration) -> Vec<Event>
 }
 
 /// Returns the first few process exits that were not caused by a fault.
-fn exit_events(context: &ReportContext<'_>, window_start: Duration, window_end: Duration) -> Vec<Event> {
-    let exits = context.recording.exits.iter().map(|exit| Event {
-        time: Duration::from_millis(exit.at_ms),
-        priority: Priority::Fault,
-        source: Source::Hosts(vec![exit.host.clone()]),
-        text: format!("exited: {}", formatting::truncate_to(&exit.reason, MAX_TEXT_CHARS)),
-        operation_index: None,
+fn exit_events(context: &ReportContext<'_>, window: &RangeInclusive<Duration>) -> Vec<Event> {
+    let exits = context.recording.exits.iter().map(|exit| {
+        let text = format!("exited: {}", truncate_to(&exit.reason, MAX_TEXT_CHARS));
+        Event::new(Duration::from_millis(exit.at_ms), Priority::Fault, Source::Hosts(vec![exit.host.clone()]), text)
     });
-    exits.filter(|event| (window_start..=window_end).contains(&event.time)).take(MAX_EXITS).collect()
+    exits.filter(|event| window.contains(&event.time)).take(MAX_EXITS).collect()
 }
 
 /// Returns the log lines of the nodes. Identical lines share a row only if they were logged at the same time.
 fn log_events(context: &ReportContext<'_>, window_start: Duration, window_end: Duration) -> Vec<Event> {
-    let start_time = context.faults().map(|fault| fault.start_time).min().unwrap_or(window_start).min(window_start);
+    let start_time = context.faults().map(|fault| fault.start_time).fold(window_start, Duration::min);
     let mut events: Vec<Event> = Vec::new();
     // Log lines that contain a protocol message are skipped, because messages get their own rows.
     let node_kind = context.case.node_kind();
@@ -294,20 +283,19 @@ fn log_events(context: &ReportContext<'_>, window_start: Duration, window_end: D
         log_relevance::ranked_lines(context.case, &context.recording.log, |at| (start_time..=window_end).contains(&at));
     let is_message = |text| node_kind.message_protocol().is_some_and(|protocol| protocol.is_message_echo(text));
     for RankedLine { line, text, relevance } in lines.into_iter().filter(|entry| !is_message(entry.line.text)) {
-        let text = formatting::truncate_to(&text, MAX_TEXT_CHARS);
+        let text = truncate_to(&text, MAX_TEXT_CHARS);
         match events.iter_mut().rev().take(4).find(|event| event.text == text && event.time == line.time) {
             Some(Event { source: Source::Hosts(hosts), .. }) => {
                 if hosts.iter().all(|host| host != line.host) {
                     hosts.push(line.host.to_owned());
                 }
             }
-            _ => events.push(Event {
-                time: line.time,
-                priority: Priority::Node(relevance),
-                source: Source::Hosts(vec![line.host.to_owned()]),
+            _ => events.push(Event::new(
+                line.time,
+                Priority::Node(relevance),
+                Source::Hosts(vec![line.host.to_owned()]),
                 text,
-                operation_index: None,
-            }),
+            )),
         }
     }
     events
@@ -340,9 +328,9 @@ fn related_messages<'r>(
     context: &ReportContext<'r>,
     operations: &[&Operation<'_>],
     terms: &BTreeSet<String>,
-    window: RangeInclusive<Duration>,
+    window: &RangeInclusive<Duration>,
 ) -> Vec<(TracedMessage<'r>, String)> {
-    let messages = message_trace::trace_messages(context, |sent, _| window.contains(&sent)).into_iter();
+    let messages = trace_messages(context, |sent, _| window.contains(&sent)).into_iter();
 
     // If the hosts report no state, only the contents of a message can tell which write it carries.
     if context.case.deployment().has_programs() || context.recording.states.is_empty() {
@@ -351,10 +339,10 @@ fn related_messages<'r>(
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
     }
 
-    let mut log_indexes = BTreeSet::new();
     let is_own = |index| operations.iter().any(|operation| Some(operation.index()) == index);
-    let sent_messages = context.recording.contents.annotations.causes.messages.iter();
-    log_indexes.extend(sent_messages.filter(|sent| is_own(sent.parents.operation)).map(|sent| sent.log_index));
+    let sent_messages = context.annotations().causes.messages.iter();
+    let mut log_indexes: BTreeSet<_> =
+        sent_messages.filter(|sent| is_own(sent.parents.operation)).map(|sent| sent.log_index).collect();
     log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
 
     let related = messages.filter(|message| log_indexes.contains(&message.log_index));
@@ -363,38 +351,30 @@ fn related_messages<'r>(
 
 /// Returns the rows of the messages between nodes, noting which were delayed or lost. Identical messages sent to several
 /// nodes at the same time share one row.
-fn message_events(context: &ReportContext<'_>, messages: Vec<(TracedMessage<'_>, String)>) -> Vec<Event> {
+fn message_events(messages: Vec<(TracedMessage<'_>, String)>) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
-    let mut previous_key: Option<(u16, Duration, String)> = None;
+    let mut previous_key = None;
     // The number of messages in the last row.
     let mut message_count = 0;
-    for (message, text) in messages {
-        let endpoints = [message.from, message.to].map(|host_index| host_name(context, host_index));
-        if endpoints.contains(&CLIENTS) {
-            continue;
-        }
-        let text =
-            formatting::truncate_to(&text, MAX_TEXT_CHARS) + &formatting::delivery_note(message.outcome, "never read");
+    for (message, text) in messages.into_iter().filter(|(message, _)| !message.involves_clients()) {
+        let text = truncate_to(&text, MAX_TEXT_CHARS) + &delivery_note(message.outcome, "never read");
         let dedup_key = (message.from, message.sent_at, text.clone());
         let is_repeated = previous_key.as_ref() == Some(&dedup_key);
         message_count = if is_repeated { message_count + 1 } else { 1 };
         match events.last_mut() {
             Some(Event { source: Source::Message { to: receivers, .. }, text: row_text, .. }) if is_repeated => {
-                if !receivers.iter().any(|receiver| receiver == endpoints[1]) {
-                    receivers.push(endpoints[1].to_owned());
+                if !receivers.iter().any(|receiver| receiver == message.receiver) {
+                    receivers.push(message.receiver.to_owned());
                 }
                 // Several connections to one node can carry the same message at the same time.
                 if message_count > receivers.len() {
                     *row_text = format!("{text} (sent {message_count} times)");
                 }
             }
-            _ => events.push(Event {
-                time: message.sent_at,
-                priority: Priority::Message,
-                source: Source::Message { from: endpoints[0].to_owned(), to: vec![endpoints[1].to_owned()] },
-                text,
-                operation_index: None,
-            }),
+            _ => {
+                let source = Source::Message { from: message.sender.to_owned(), to: vec![message.receiver.to_owned()] };
+                events.push(Event::new(message.sent_at, Priority::Message, source, text));
+            }
         }
         previous_key = Some(dedup_key);
     }
@@ -446,7 +426,7 @@ mod tests {
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         let step = &case.schedule[0];
-        let node = message_trace::target_hosts(&context, step).remove(0);
+        let node = target_hosts(&context, step).remove(0);
         let sources = [
             Source::Fault { step_id: step.id, is_end: false },
             Source::Hosts(vec!["other".into(), node.clone()]),

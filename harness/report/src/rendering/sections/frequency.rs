@@ -26,11 +26,9 @@ pub(crate) fn section(context: &ReportContext<'_>) -> Section {
     };
     let mut blocks = vec![Block::Text(description)];
     if let Some(command) = context.frequency_command {
-        blocks.push(Block::Text("To repeat these runs:".to_owned()));
-        blocks.push(Block::Command(command.to_owned()));
+        blocks.extend(Block::command("To repeat these runs:", command));
     } else if let Some(command) = command {
-        blocks.push(Block::Text("To measure the rate over 50 seeds:".to_owned()));
-        blocks.push(Block::Command(command));
+        blocks.extend(Block::command("To measure the rate over 50 seeds:", command));
     }
     Section::new("often", title, blocks)
 }

@@ -40,7 +40,7 @@ fn fix_blocks(context: &ReportContext<'_>, Attribution { change, control }: &Att
             CommandMatch::Exact => "To run the fix with the same seed:",
             CommandMatch::Approximate => "To run a full test of the fix with the same fault families:",
         };
-        blocks.extend([Block::Text(introduction.to_owned()), Block::Command(command)]);
+        blocks.extend(Block::command(introduction, command));
     }
     blocks
 }

@@ -48,13 +48,14 @@ fn comparison_note(level: Level) -> Option<&'static str> {
     }
 }
 
-fn url(level: Level) -> &'static str {
-    match level {
-        Level::Linearizable => "https://jepsen.io/consistency/models/linearizable",
-        Level::Sequential => "https://jepsen.io/consistency/models/sequential",
-        Level::Causal => "https://jepsen.io/consistency/models/causal",
-        Level::Serializable => "https://jepsen.io/consistency/models/serializable",
-        Level::Fifo => "https://jepsen.io/consistency/models/pram",
-        Level::Timeline | Level::Eventual => MODELS_URL,
-    }
+fn url(level: Level) -> String {
+    let page = match level {
+        Level::Linearizable => "linearizable",
+        Level::Sequential => "sequential",
+        Level::Causal => "causal",
+        Level::Serializable => "serializable",
+        Level::Fifo => "pram",
+        Level::Timeline | Level::Eventual => return MODELS_URL.to_owned(),
+    };
+    format!("{MODELS_URL}/models/{page}")
 }

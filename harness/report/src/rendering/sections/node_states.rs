@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::events::abbreviate;
 use crate::facts::account::scene::client_key;
 use crate::facts::context::ReportContext;
 use crate::facts::replicas::{Replica, ValueCopy};
 use crate::sentences::account::describe_role;
-use crate::sentences::formatting;
 
 /// The column headings. A column is omitted if no node ever reports a value for it.
 const COLUMNS: [&str; 2] = ["role", "stored value"];
@@ -18,10 +18,10 @@ const COLUMNS: [&str; 2] = ["role", "stored value"];
 pub(crate) type StateSnapshot = (usize, Vec<String>);
 
 /// The states of all nodes over time.
-pub(crate) struct NodeStateTable {
-    pub(crate) headings: Vec<&'static str>,
+pub(super) struct NodeStateTable {
+    pub(super) headings: Vec<&'static str>,
     /// The state changes of each node, including Redis if the system uses it.
-    pub(crate) changes_by_node: Vec<(String, Vec<StateSnapshot>)>,
+    pub(super) changes_by_node: Vec<(String, Vec<StateSnapshot>)>,
 }
 
 /// Returns the state of each node at each of the given times. Only the keys in `keys` are included.
@@ -30,8 +30,8 @@ pub(crate) fn states_at(context: &ReportContext<'_>, keys: &BTreeSet<String>, ti
     let mut nodes: Vec<_> =
         replicas.iter().map(|replica| (replica.name.clone(), state_changes(replica, times))).collect();
     let has_content =
-        |column: usize| nodes.iter().flat_map(|(_, changes)| changes).any(|(_, texts)| !texts[column].is_empty());
-    let used_columns: Vec<usize> = (0..COLUMNS.len()).filter(|column| has_content(*column)).collect();
+        |column: &usize| nodes.iter().flat_map(|(_, changes)| changes).any(|(_, texts)| !texts[*column].is_empty());
+    let used_columns: Vec<usize> = (0..COLUMNS.len()).filter(has_content).collect();
     for (_, texts) in nodes.iter_mut().flat_map(|(_, changes)| changes) {
         *texts = used_columns.iter().map(|column| std::mem::take(&mut texts[*column])).collect();
     }
@@ -51,7 +51,7 @@ fn state_changes(replica: &Replica<'_>, times: &[Duration]) -> Vec<StateSnapshot
 fn format_values(mut copies: Vec<&ValueCopy<'_>>) -> String {
     copies.sort_by_key(|copy| copy.key);
     let format_copy = |copy: &&ValueCopy<'_>| {
-        let text = formatting::truncate(&formatting::strip_url_hosts(&copy.value.to_string()));
+        let text = abbreviate(&copy.value.to_string());
         if copies.len() == 1 { text } else { format!("{}: {text}", copy.key) }
     };
     copies.iter().map(format_copy).collect::<Vec<String>>().join("; ")

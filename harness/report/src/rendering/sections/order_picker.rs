@@ -4,11 +4,12 @@
 use maud::{Markup, html};
 use netsplit_checker::{Evidence, Operation};
 
+use crate::facts::account::operations::precedes;
 use crate::facts::context::ReportContext;
 use crate::facts::orders::{MISSING_WRITE_ANOMALIES, OrderChecker};
 use crate::rendering::document::Block;
 use crate::rendering::table::captioned::CaptionedTable;
-use crate::sentences::formatting;
+use crate::sentences::formatting::{format_count, format_response, references, short_exchange, truncate};
 
 /// The maximum number of operations to permute. Four operations already have 24 orders, and a reader would not try
 /// more.
@@ -17,7 +18,7 @@ const MAX_OPERATIONS: usize = 4;
 /// An order of the operations, given as indices into the operation list, and the reason why the order is invalid.
 struct InvalidOrder {
     indices: Vec<usize>,
-    rejection_reason: String,
+    reason: String,
 }
 
 /// Returns the interactive figure and a table of all orders. Returns `None` if ordering alone does not explain the
@@ -28,16 +29,15 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
     }
     let checker = OrderChecker::new(context, checker)?;
     let mut orders = Vec::new();
-    for indices in permutations(operations.len()) {
-        let rejection_reason = explain_rejection(context, &checker, operations, &indices)?;
-        orders.push(InvalidOrder { indices, rejection_reason });
-    }
     let mut table = CaptionedTable::new_text("Why each order is invalid", &["order", "problem"]);
-    for order in &orders {
-        let operation_labels = order.indices.iter().map(|&index| format!("#{}", operations[index].index()));
-        table.add_row([operation_labels.collect::<Vec<_>>().join(", "), order.rejection_reason.clone()]);
+    for indices in permutations(operations.len()) {
+        let order: Vec<_> = indices.iter().map(|&index| operations[index]).collect();
+        let reason = explain_rejection(context, &checker, &order)?;
+        let labels = references(order.iter().map(|operation| operation.index()));
+        table.add_row([labels.join(", "), reason.clone()]);
+        orders.push(InvalidOrder { indices, reason });
     }
-    let order_count_text = formatting::format_count(orders.len(), "order");
+    let order_count_text = format_count(orders.len(), "order");
     Some(vec![
         Block::Figure(
             render_order_picker(context, operations, &orders),
@@ -51,24 +51,14 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
 }
 
 /// Returns the reason why this order is invalid, or `None` if no reason is found.
-fn explain_rejection(
-    context: &ReportContext<'_>,
-    checker: &OrderChecker,
-    operations: &[&Operation<'_>],
-    indices: &[usize],
-) -> Option<String> {
-    let ordered_operations: Vec<&Operation<'_>> = indices.iter().map(|&index| operations[index]).collect();
-    for (position, earlier) in ordered_operations.iter().enumerate() {
-        let completed_first = |later: &&&Operation<'_>| later.completed_at.is_some_and(|end| end < earlier.invoked_at);
-        if let Some(later) = ordered_operations[position + 1..].iter().find(completed_first) {
+fn explain_rejection(context: &ReportContext<'_>, checker: &OrderChecker, order: &[&Operation<'_>]) -> Option<String> {
+    for (position, earlier) in order.iter().enumerate() {
+        if let Some(later) = order[position + 1..].iter().find(|later| precedes(later, earlier)) {
             let (earlier, later) = (earlier.index(), later.index());
             return Some(format!("#{later} completed before #{earlier} started, so #{earlier} cannot come first."));
         }
     }
-    checker
-        .check(&ordered_operations)
-        .iter()
-        .find_map(|evidence| describe_evidence(context, &ordered_operations, evidence))
+    checker.check(order).iter().find_map(|evidence| describe_evidence(context, order, evidence))
 }
 
 /// Describes the evidence, using the operation indices of the original run. Returns `None` if the evidence may not
@@ -91,33 +81,25 @@ fn describe_evidence(
         evidence.operations.iter().filter_map(|index| original_operation(*index)).find(|other| other.f() == "add");
     Some(match (culprit.f(), evidence.legal.first(), add_op) {
         ("read", Some(legal_value), _) => {
-            let response =
-                formatting::truncate(&formatting::format_response(context, culprit).unwrap_or_else(|| "ok".to_owned()));
-            format!(
-                "In this order #{index} would return {}, but it returned {response}.",
-                formatting::truncate(legal_value)
-            )
+            let response = truncate(format_response(context, culprit).as_deref().unwrap_or("ok"));
+            format!("In this order #{index} would return {}, but it returned {response}.", truncate(legal_value))
         }
         ("read", None, Some(add_op)) if matches!(evidence.anomaly.as_str(), "lost" | "stale-read") => {
-            let element = formatting::truncate(&add_op.invocation.value.to_string());
+            let element = truncate(&add_op.invocation.value.to_string());
             format!("In this order #{index} would return {element}, but its result does not include it.")
         }
-        _ => format!(
-            "In this order #{index} ({}) could not have had this result.",
-            formatting::truncate(&formatting::format_request_and_response(context, culprit))
-        ),
+        _ => format!("In this order #{index} ({}) could not have had this result.", short_exchange(context, culprit)),
     })
 }
 
 /// Returns all permutations of `0..count`, starting with the identity.
 fn permutations(count: usize) -> Vec<Vec<usize>> {
-    let mut orders = vec![Vec::new()];
+    let mut orders: Vec<Vec<usize>> = vec![Vec::new()];
     for _ in 0..count {
-        let extend_order = |order: Vec<usize>| {
-            let unused_indices: Vec<usize> = (0..count).filter(|index| !order.contains(index)).collect();
-            unused_indices.into_iter().map(move |index| [order.clone(), vec![index]].concat())
-        };
-        orders = orders.into_iter().flat_map(extend_order).collect();
+        for order in std::mem::take(&mut orders) {
+            let unused_indices = (0..count).filter(|index| !order.contains(index));
+            orders.extend(unused_indices.map(|index| [&order[..], &[index]].concat()));
+        }
     }
     orders
 }
@@ -128,14 +110,14 @@ fn render_order_picker(context: &ReportContext<'_>, operations: &[&Operation<'_>
         div.orders hidden {
             ol {
                 @for (index, operation) in operations.iter().enumerate() {
-                    li data-place=(index) { "#" (operation.index()) " " (formatting::truncate(&formatting::format_request_and_response(context, operation))) }
+                    li data-place=(index) { "#" (operation.index()) " " (short_exchange(context, operation)) }
                 }
             }
             p.against aria-live="polite" {}
             ul hidden {
                 @for order in orders {
                     @let indices: Vec<String> = order.indices.iter().map(usize::to_string).collect();
-                    li data-order=(indices.join(" ")) { (order.rejection_reason) }
+                    li data-order=(indices.join(" ")) { (order.reason) }
                 }
             }
         }

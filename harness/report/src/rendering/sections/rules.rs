@@ -51,8 +51,8 @@ pub(crate) fn actions_section(context: &ReportContext<'_>) -> Option<Section> {
 }
 
 /// Returns the section that lists the requests, or `None` if no request mentions the offending row.
-pub(crate) fn statements_section(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<Section> {
-    let mut statements = find_in_both_directions(context, check, &[]);
+pub(crate) fn statements_section(check: FailedCheck<'_>) -> Option<Section> {
+    let mut statements = find_in_both_directions(check, &[]);
     // A service that keeps reading a list gets the row every time.
     let mut readers = BTreeSet::new();
     statements.retain(|statement| {
@@ -64,7 +64,7 @@ pub(crate) fn statements_section(context: &ReportContext<'_>, check: FailedCheck
     let mut late_requests = BTreeSet::new();
     statements.retain(|statement| {
         let Statement { sent_at, from, to, text, .. } = statement;
-        *sent_at < context.heal_time() || late_requests.insert((*from, *to, text.clone()))
+        *sent_at < check.context.heal_time() || late_requests.insert((*from, *to, text.clone()))
     });
     if statements.len() > MAX_ROWS {
         statements.drain(LEADING_ROWS..statements.len() - (MAX_ROWS - LEADING_ROWS));

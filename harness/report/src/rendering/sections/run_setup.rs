@@ -1,5 +1,7 @@
 //! The report section that describes the test setup: the system, the workload, and each fault with its effects.
 
+use std::collections::BTreeSet;
+
 use netsplit_workloads::retarget::RETARGET;
 
 use crate::facts::context::ReportContext;
@@ -10,32 +12,31 @@ use crate::sentences::formatting;
 
 const MAX_ROWS: usize = 60;
 
-/// The stable keys of a fault's `hits`, each with its description in the singular and in the plural.
+/// The stable keys of a fault's `hits`, each with the counted noun and its effect.
 const EFFECT_LABELS: &[(&str, &str, &str)] = &[
-    ("bits flipped", "bit flipped", "bits flipped"),
-    ("bytes lost", "byte lost", "bytes lost"),
-    ("connections refused", "connection refused", "connections refused"),
-    ("messages blocked", "message blocked", "messages blocked"),
-    ("messages damaged", "message corrupted", "messages corrupted"),
-    ("messages delayed", "message delayed", "messages delayed"),
-    ("messages doubled", "message duplicated", "messages duplicated"),
-    ("messages kept waiting", "message kept waiting", "messages kept waiting"),
-    ("messages late", "message delayed", "messages delayed"),
-    ("messages lost", "message lost", "messages lost"),
-    ("messages overtaken", "message reordered", "messages reordered"),
-    ("messages queued", "message queued", "messages queued"),
-    ("messages repeated late", "message delivered again later", "messages delivered again later"),
-    ("operations during the cut", "operation during the partition", "operations during the partition"),
-    ("operations interrupted", "operation interrupted", "operations interrupted"),
-    ("operations under a wrong clock", "operation under clock skew", "operations under clock skew"),
-    ("processes killed", "process killed", "processes killed"),
-    ("slow syncs", "sync slowed down", "syncs slowed down"),
-    ("syncs failed", "sync failed", "syncs failed"),
-    ("syncs interrupted", "sync interrupted", "syncs interrupted"),
-    ("syncs that did nothing", "sync ignored", "syncs ignored"),
-    ("threads held up", "thread delayed", "threads delayed"),
-    ("unsynced bytes lost", "unsynced byte lost", "unsynced bytes lost"),
-    ("writes refused", "write refused", "writes refused"),
+    ("bits flipped", "bit", "flipped"),
+    ("bytes lost", "byte", "lost"),
+    ("connections refused", "connection", "refused"),
+    ("messages blocked", "message", "blocked"),
+    ("messages damaged", "message", "corrupted"),
+    ("messages delayed", "message", "delayed"),
+    ("messages doubled", "message", "duplicated"),
+    ("messages kept waiting", "message", "kept waiting"),
+    ("messages late", "message", "delayed"),
+    ("messages lost", "message", "lost"),
+    ("messages overtaken", "message", "reordered"),
+    ("messages queued", "message", "queued"),
+    ("messages repeated late", "message", "delivered again later"),
+    ("operations during the cut", "operation", "during the partition"),
+    ("operations interrupted", "operation", "interrupted"),
+    ("operations under a wrong clock", "operation", "under clock skew"),
+    ("slow syncs", "sync", "slowed down"),
+    ("syncs failed", "sync", "failed"),
+    ("syncs interrupted", "sync", "interrupted"),
+    ("syncs that did nothing", "sync", "ignored"),
+    ("threads held up", "thread", "delayed"),
+    ("unsynced bytes lost", "unsynced byte", "lost"),
+    ("writes refused", "write", "refused"),
 ];
 
 /// Returns the blocks of the test setup section.
@@ -73,24 +74,19 @@ fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     let operations_during_faults =
         total_operations(&results.stats.overall).saturating_sub(total_operations(&results.stats.outside));
     add_row("operations that overlap a fault", operations_during_faults.to_string());
-    add_row("keys used", count_keys(context).to_string());
+    let keys: BTreeSet<_> = context.operations.iter().map(|operation| &operation.invocation.key).collect();
+    add_row("keys used", keys.len().to_string());
     add_row("messages sent", results.messages.to_string());
     add_row("simulated time", formatting::format_timestamp(results.simulated));
     table
-}
-
-fn count_keys(context: &ReportContext<'_>) -> usize {
-    let keys: std::collections::BTreeSet<_> =
-        context.operations.iter().map(|operation| &operation.invocation.key).collect();
-    keys.len()
 }
 
 /// Formats an effect count, such as `1 message blocked` or `2 messages blocked`. `key` is a key of `hits` in
 /// `results.json`.
 fn format_effect_count(count: u64, key: &str) -> String {
     match EFFECT_LABELS.iter().find(|(label_key, ..)| *label_key == key) {
-        Some((_, singular, _)) if count == 1 => format!("1 {singular}"),
-        Some((.., plural)) => format!("{count} {plural}"),
+        Some((_, noun, effect)) => format!("{} {effect}", formatting::format_count(count, noun)),
+        None if (count, key) == (1, "processes killed") => "1 process killed".to_owned(),
         None => format!("{count} {key}"),
     }
 }

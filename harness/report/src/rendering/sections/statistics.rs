@@ -61,6 +61,10 @@ fn count_tile(name: &str, count: u64) -> Tile {
     Tile { name: name.to_owned(), value: count.to_string(), is_violation: false }
 }
 
+fn violation_tile(name: &str, count: u64) -> Tile {
+    Tile { is_violation: count > 0, ..count_tile(name, count) }
+}
+
 fn operation_tiles(context: &ReportContext<'_>) -> Vec<Tile> {
     let summary = &context.results.stats.overall;
     let percent = MainPhase::new(context.case, &context.operations).success_percent();
@@ -76,15 +80,11 @@ fn operation_tiles(context: &ReportContext<'_>) -> Vec<Tile> {
 /// Counts the set elements by outcome. Returns `None` if the `set-full` checker did not run or no add was attempted.
 fn element_counts(context: &ReportContext<'_>) -> Option<Counts> {
     context.results.verdicts.iter().find(|result| result.checker == "set-full")?;
-    SetFull::default()
-        .report(&context.recording.history)
-        .ok()
-        .map(|report| report.counts)
-        .filter(|counts| counts.attempted > 0)
+    let counts = SetFull::default().report(&context.recording.history).ok()?.counts;
+    (counts.attempted > 0).then_some(counts)
 }
 
 fn element_tiles(counts: &Counts) -> Vec<Tile> {
-    let violation_tile = |name, count: u64| Tile { is_violation: count > 0, ..count_tile(name, count) };
     vec![
         count_tile("kept", counts.stable),
         violation_tile("lost", counts.lost),
@@ -106,27 +106,25 @@ fn auction_tiles(winners_per_item: &[usize]) -> Vec<Tile> {
     let max_winners = winners_per_item.iter().max().copied().unwrap_or_default() as u64;
     vec![
         count_tile("items sold", winners_per_item.len() as u64),
-        Tile { is_violation: oversold_count > 0, ..count_tile("sold more than once", oversold_count) },
+        violation_tile("sold more than once", oversold_count),
         count_tile("maximum winners per item", max_winners),
     ]
 }
 
-fn summary_row(name: &str, summary: &Summary) -> Vec<String> {
-    let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];
-    let mut cells = vec![formatting::truncate(name)];
-    cells.extend(counts.iter().map(u64::to_string));
-    cells.push(formatting::format_percent(summary.availability_permille));
-    cells.extend(match summary.latency {
-        Some(latency) => [latency.p50, latency.p95, latency.p99, latency.max].map(formatting::format_millis),
-        None => [const { "–" }; 4].map(str::to_owned),
-    });
-    cells
+/// Returns the name, the counts and the success rate of a group of operations.
+pub(crate) fn outcome_cells(name: String, summary: &Summary) -> impl Iterator<Item = String> {
+    let counts = [total_operations(summary), summary.ok, summary.fail, summary.info].map(|count| count.to_string());
+    [name].into_iter().chain(counts).chain([formatting::format_percent(summary.availability_permille)])
 }
 
 fn summary_table<'s>(caption: &str, rows: impl Iterator<Item = (String, &'s Summary)>) -> CaptionedTable {
     let mut table = CaptionedTable::new_numeric(caption, &SUMMARY_HEADINGS);
     for (name, summary) in rows {
-        table.add_row(summary_row(&name, summary));
+        let latencies = match summary.latency {
+            Some(latency) => [latency.p50, latency.p95, latency.p99, latency.max].map(formatting::format_millis),
+            None => ["–"; 4].map(str::to_owned),
+        };
+        table.add_row(outcome_cells(formatting::truncate(&name), summary).chain(latencies));
     }
     table.truncated(MAX_ROWS)
 }

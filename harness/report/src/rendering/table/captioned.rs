@@ -18,9 +18,9 @@ pub(crate) struct CaptionedTable {
     /// The caption, which describes the table's contents.
     pub(crate) caption: String,
     /// The headings and the rows that are shown. The first cell of a row is its heading.
-    table: Table,
-    /// One entry for each row of `table`.
-    row_attributes: Vec<RowAttributes>,
+    pub(crate) cells: Table,
+    /// One entry for each row of `cells`.
+    pub(crate) row_attributes: Vec<RowAttributes>,
     /// The number of omitted rows.
     pub omitted_rows: usize,
     /// Whether all cells except the row headings are numbers.
@@ -32,7 +32,7 @@ impl CaptionedTable {
     pub(crate) fn new_numeric(caption: impl Into<String>, headings: &[&'static str]) -> CaptionedTable {
         CaptionedTable {
             caption: caption.into(),
-            table: Table::new(headings),
+            cells: Table::new(headings),
             row_attributes: Vec::new(),
             omitted_rows: 0,
             is_numeric: true,
@@ -51,29 +51,19 @@ impl CaptionedTable {
 
     /// Adds a row together with its HTML attributes.
     pub(crate) fn push(&mut self, attributes: RowAttributes, cells: impl IntoIterator<Item = String>) {
-        self.table.rows.push(cells.into_iter().collect());
+        self.cells.rows.push(cells.into_iter().collect());
         self.row_attributes.push(attributes);
     }
 
     /// Returns whether the table has no rows.
     pub(crate) fn is_empty(&self) -> bool {
-        self.table.rows.is_empty()
-    }
-
-    /// Returns the headings and the cells.
-    pub(crate) fn cells(&self) -> &Table {
-        &self.table
-    }
-
-    /// Returns the HTML attributes of each row.
-    pub(crate) fn row_attributes(&self) -> &[RowAttributes] {
-        &self.row_attributes
+        self.cells.rows.is_empty()
     }
 
     /// Keeps the first `max_rows` rows and counts the remaining rows as omitted.
     pub(crate) fn truncated(mut self, max_rows: usize) -> CaptionedTable {
         self.omitted_rows += self.row_attributes.len().saturating_sub(max_rows);
-        self.table.rows.truncate(max_rows);
+        self.cells.rows.truncate(max_rows);
         self.row_attributes.truncate(max_rows);
         self
     }

@@ -70,11 +70,15 @@ impl Table {
         self.aligned_lines(false).iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
     }
 
+    /// Returns the headings, followed by the rows.
+    fn lines(&self) -> impl Iterator<Item = &Vec<String>> {
+        std::iter::once(&self.head).chain(&self.rows)
+    }
+
     /// Returns the display width of each column, including its heading.
     pub(crate) fn column_widths(&self) -> Vec<usize> {
-        let lines = || std::iter::once(&self.head).chain(&self.rows);
         let column_width =
-            |index: usize| lines().filter_map(|line| line.get(index)).map(|cell| measure_text_width(cell)).max();
+            |index: usize| self.lines().filter_map(|line| line.get(index)).map(|cell| measure_text_width(cell)).max();
         (0..self.head.len()).map(|index| column_width(index).unwrap_or(0)).collect()
     }
 
@@ -89,7 +93,7 @@ impl Table {
             });
             padded_cells.collect::<Vec<_>>().join(&" ".repeat(COLUMN_GAP))
         };
-        std::iter::once(&self.head).chain(&self.rows).map(format_line).collect()
+        self.lines().map(format_line).collect()
     }
 
     /// Returns a copy of the table in which `convert` has been applied to every heading and cell.
@@ -118,7 +122,7 @@ impl Table {
     /// prefixed with an apostrophe so that spreadsheets do not evaluate it.
     pub fn csv(&self) -> String {
         let mut writer = csv::Writer::from_writer(Vec::new());
-        for line in std::iter::once(&self.head).chain(&self.rows) {
+        for line in self.lines() {
             let cells = line.iter().map(|cell| escape::cell(cell));
             writer.write_record(cells).expect("all rows have the same length");
         }

@@ -60,9 +60,9 @@ pub fn fits(table: &Table) -> bool {
 }
 
 /// Formats a table. The first column has the names of the rows, and every block repeats it.
-pub fn format(Table { head, rows }: &Table) -> String {
-    let to_column = |index: usize| std::iter::once(head).chain(rows).map(|row| row[index].clone()).collect();
-    let columns: Vec<Column> = (0..head.len()).map(to_column).collect();
+pub fn format(table: &Table) -> String {
+    let to_column = |index: usize| table.lines().map(|row| row[index].clone()).collect();
+    let columns: Vec<Column> = (0..table.head.len()).map(to_column).collect();
 
     let (names, columns) = columns.split_first().expect("a table has the names of its rows");
     let names_width = full_width(names).min(MAX_WORD_WIDTH);

@@ -19,11 +19,11 @@ use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use super::turn::Turn;
 use super::{Fact, log_format};
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace;
+use crate::facts::message_trace::{cuts_off, host_name, target_hosts};
 use crate::recording::{NodeFailure, log};
 use crate::sentences::fault_text::{FaultWindow, was_or_were};
-use crate::sentences::formatting;
-use crate::sentences::step::{self, Step};
+use crate::sentences::formatting::{format_count, format_list, format_timestamp, truncate, truncate_to};
+use crate::sentences::step::Step;
 
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 3;
@@ -58,7 +58,7 @@ pub(crate) fn steps(context: &ReportContext<'_>) -> Vec<Step> {
 
 pub(super) fn to_steps(facts: Vec<Fact>) -> Vec<Step> {
     let mut steps: Vec<Step> = facts.into_iter().map(|(at, text)| Step::new(at, text)).collect();
-    step::sort(&mut steps);
+    steps.sort_by_key(|step| step.at);
     steps
 }
 
@@ -75,12 +75,8 @@ fn crash_facts(context: &ReportContext<'_>) -> Option<Vec<Fact>> {
         recorded_crash.or_else(|| crashes::find_crashes(context.case, context.recording).into_iter().next())?;
     let StackTrace { exception, location, .. } = StackTrace::before_exit(&context.recording.log, &node, at)?;
     let location = location.map(|frame| format!(" The innermost stack frame is `{}`.", quote(&frame)));
-    let exit_sentence =
-        format!("{node} printed `{}` and exited at {}.", quote(&exception), formatting::format_timestamp(at));
-    let last_fault = context
-        .faults()
-        .filter(|fault| fault.is_effective && fault.start_time <= at)
-        .max_by_key(|fault| fault.start_time);
+    let exit_sentence = format!("{node} printed `{}` and exited at {}.", quote(&exception), format_timestamp(at));
+    let last_fault = context.effective_faults(at).max_by_key(|fault| fault.start_time);
     let last_fault = last_fault.and_then(|fault| describe_fault(context, &fault, &[&node]));
     Some(last_fault.into_iter().chain([(at, exit_sentence + &location.unwrap_or_default())]).collect())
 }
@@ -88,7 +84,7 @@ fn crash_facts(context: &ReportContext<'_>) -> Option<Vec<Fact>> {
 /// Describes the nodes that ran the operations of a counterexample, and the events that affected these nodes in the
 /// meantime.
 fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
-    let evidence_operations: Vec<&Operation<'_>> = context.operations_at(&evidence.operations).collect();
+    let evidence_operations: Vec<_> = context.operations_at(&evidence.operations).collect();
     let write_read_pair = find_write_and_read(evidence, &evidence_operations);
     let mut operations = write_read_pair.map_or_else(|| evidence_operations.clone(), Vec::from);
     operations.retain(|operation| operation.is_ok());
@@ -97,8 +93,7 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
     let window_end = if is_lost_until_end(evidence) { context.end } else { last_end_time };
     let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
 
-    let mut successful_operations = evidence_operations.clone();
-    successful_operations.retain(|operation| operation.is_ok());
+    let successful_operations: Vec<_> = evidence_operations.iter().copied().filter(|own| own.is_ok()).collect();
     let listed_operations = [&successful_operations, &operations].into_iter().find(|list| list.len() <= MAX_OPERATIONS);
     let mut facts: Vec<Fact> = listed_operations
         .into_iter()
@@ -108,13 +103,12 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
 
     let span_end =
         successful_operations.iter().map(|operation| context.end_time(operation)).fold(window_end, Duration::max);
-    let turn = evidence.culprit.and_then(|culprit| Turn::find(context, context.operation(culprit)?, &operations));
+    let turn = context.operation(evidence.culprit).and_then(|culprit| Turn::find(context, culprit, &operations));
     facts.extend(turn.iter().flat_map(|turn| turn.facts(context, &evidence.operations)));
-    let FaultSelection { faults, omitted_count } =
-        select_faults(context, &evidence_operations, span_end, turn.as_ref());
+    let (faults, omitted_count) = select_faults(context, &evidence_operations, span_end, turn.as_ref());
     facts.extend(faults.iter().filter_map(|fault| describe_fault(context, fault, &nodes)));
     if omitted_count > 0 {
-        let omitted_faults = formatting::format_count(omitted_count, "other fault");
+        let omitted_faults = format_count(omitted_count, "other fault");
         facts.push((Duration::MAX, format!("This period had {omitted_faults}.")));
     }
 
@@ -122,9 +116,11 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
     let leader_change_fact = find_leader_change(context, window_start, window_end);
     let leader = last_leader(context, window_start).filter(|_| leader_change_fact.is_none());
     facts.extend(leader_change_fact);
-    facts.extend(leader.map(|(at, node)| {
-        (at, format!("{node} logged at {} that it had become the leader.", formatting::format_timestamp(at)))
-    }));
+    facts.extend(
+        leader.map(|(at, node)| {
+            (at, format!("{node} logged at {} that it had become the leader.", format_timestamp(at)))
+        }),
+    );
     let conclusion = explain_partitioned_read(context, evidence);
     if let (Some([write, _]), &[writer, reader]) = (write_read_pair, nodes.as_slice()) {
         facts.extend(retry_fact(context, writer, write));
@@ -133,14 +129,7 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
         facts.extend(data_flow.filter(|_| conclusion.is_none()).map(|sentence| (window_end, sentence)));
     }
     facts.extend(conclusion.map(|sentence| (window_end, sentence)));
-    (!facts.is_empty()).then_some(facts)
-}
-
-/// The faults that the line describes.
-struct FaultSelection {
-    faults: Vec<FaultWindow>,
-    /// The number of other faults in the span of the counterexample.
-    omitted_count: usize,
+    Some(facts)
 }
 
 /// The way in which a fault is connected to a counterexample. Closer connections sort first.
@@ -156,18 +145,18 @@ enum Connection {
     DuringOperation(Reverse<Duration>),
 }
 
-/// Selects the faults that are most closely connected to `operations`, among those that started by `span_end`.
+/// Selects the faults that are most closely connected to `operations`, among those that started by `span_end`. Also
+/// returns the number of other faults in the span of the counterexample.
 fn select_faults(
     context: &ReportContext<'_>,
     operations: &[&Operation<'_>],
     span_end: Duration,
     turn: Option<&Turn<'_, '_>>,
-) -> FaultSelection {
-    let mut faults: Vec<FaultWindow> =
-        context.faults().filter(|fault| fault.is_effective && fault.start_time <= span_end).collect();
+) -> (Vec<FaultWindow>, usize) {
+    let mut faults: Vec<FaultWindow> = context.effective_faults(span_end).collect();
     // In a shrunk run with few faults, every fault is necessary, even a fault that ended before the first operation.
     if faults.len() <= MAX_FAULTS {
-        return FaultSelection { faults, omitted_count: 0 };
+        return (faults, 0);
     }
 
     faults.retain(|fault| operations.iter().any(|operation| operation.invocation.time <= fault.end_time));
@@ -183,7 +172,8 @@ fn select_faults(
         faults.sort_by_cached_key(connection);
     }
     faults.truncate(MAX_FAULTS);
-    FaultSelection { omitted_count: count_in_span - faults.len(), faults }
+    let omitted_count = count_in_span - faults.len();
+    (faults, omitted_count)
 }
 
 fn find_connection(
@@ -196,15 +186,11 @@ fn find_connection(
         return Some(Connection::DiscardedData);
     }
 
-    let targets = message_trace::target_hosts(context, step);
-    let hosts = context.case.cluster().hosts_with_clients();
+    let targets = target_hosts(context, step);
     let servers = context.case.client_facing_nodes();
     let affects_service = targets.iter().any(|host| host != CLIENTS && !servers.contains(host));
-    let affects = |node: &str| {
-        let is_cut_from =
-            |peer: &String| step.fault.blocks(&targets, node, peer) || step.fault.blocks(&targets, peer, node);
-        affects_service || targets.iter().any(|host| host == node) || hosts.iter().any(is_cut_from)
-    };
+    let affects =
+        |node: &str| affects_service || targets.iter().any(|host| host == node) || cuts_off(context, step, node);
     let mut affected_operations =
         operations.iter().filter(|operation| operation.invocation.node.as_deref().is_some_and(affects));
     if step.fault.stops_processes() {
@@ -247,7 +233,7 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
                 && context.case.schedule.iter().any(|step| {
                     step.id == fault.step_id
                         && step.fault.family() == "partition"
-                        && step.fault.blocks(&message_trace::target_hosts(context, step), peer, reader)
+                        && step.fault.blocks(&target_hosts(context, step), peer, reader)
                 })
         })
     };
@@ -294,7 +280,7 @@ fn senders<'c>(
     to: Duration,
 ) -> impl Iterator<Item = &'c str> {
     context.recording.record.messages.iter().filter_map(move |message| {
-        let [sender, receiver] = [message.from, message.to].map(|host| message_trace::host_name(context, host));
+        let [sender, receiver] = [message.from, message.to].map(|host| host_name(context, host));
         let is_data = message.what == MessageEvent::Deliver && message.size_bytes > 0;
         (is_data && receiver == node && (from..=to).contains(&message.time())).then_some(sender)
     })
@@ -338,15 +324,15 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
         _ => ("responded to", "operation"),
     };
     // The history has the time at which the client received the response, which is later than the node's action.
-    let received_at = formatting::format_timestamp(at);
+    let received_at = format_timestamp(at);
     Some((at, format!("{node} {verb} {noun} #{} (response received at {received_at}).", operation.index())))
 }
 
 /// Describes a fault. A partition is described from the perspective of the most isolated node in `nodes`.
 pub(crate) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&str]) -> Option<Fact> {
     let step = context.fault_step(fault.step_id)?;
-    let targets = message_trace::target_hosts(context, step);
-    let hosts = formatting::format_list(&targets);
+    let targets = target_hosts(context, step);
+    let hosts = format_list(&targets);
     let [from, to] = fault.timestamps();
     let verb = was_or_were(targets.len());
     let sentence = match (step.fault.family(), most_isolated_node(context, step, &targets, nodes)) {
@@ -369,12 +355,12 @@ pub(crate) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, n
                 let tear = if is_torn { ", and may have left part of a write" } else { "" };
                 format!(
                     " The power loss discarded {} that had not been synced to disk{tear}.",
-                    formatting::format_count(bytes, "byte")
+                    format_count(bytes, "byte")
                 )
             });
             format!("{hosts} lost power at {from} and restarted at {to}.{}", discarded_data.unwrap_or_default())
         }
-        _ => format!("A fault was active between {from} and {to}: {}.", formatting::truncate(&fault.label)),
+        _ => format!("A fault was active between {from} and {to}: {}.", truncate(&fault.label)),
     };
     Some((fault.start_time, sentence))
 }
@@ -394,7 +380,7 @@ fn most_isolated_node<'n>(
     };
     let (node, peers) =
         nodes.iter().rev().map(|&node| (node, unreachable_peers(node))).max_by_key(|(_, peers)| peers.len())?;
-    (!peers.is_empty()).then(|| (node, formatting::format_list(&peers)))
+    (!peers.is_empty()).then(|| (node, format_list(&peers)))
 }
 
 /// Returns whether a program's log line contains one of the lowercase `phrases`.
@@ -408,10 +394,7 @@ fn find_leader_change(context: &ReportContext<'_>, from: Duration, to: Duration)
     let mut lines = log::parse_lines(&context.recording.log).filter(|line| (from..=to).contains(&line.time));
     let line = lines.find(|line| has_phrase(line, BECAME_LEADER_PHRASES) || has_phrase(line, LEADER_CHANGE_PHRASES))?;
     let text = quote(&log_format::format_line(context.case, line.text));
-    Some((
-        line.time,
-        format!("{} logged a change of leader at {}: `{text}`.", line.host, formatting::format_timestamp(line.time)),
-    ))
+    Some((line.time, format!("{} logged a change of leader at {}: `{text}`.", line.host, format_timestamp(line.time))))
 }
 
 /// Returns the last node that logged its own election before the time `before`, and the time of that log line.
@@ -430,8 +413,7 @@ fn retry_fact(context: &ReportContext<'_>, node: &str, write: &Operation<'_>) ->
     let mut lines = log::parse_lines(&context.recording.log)
         .filter(|line| line.host == node && write_interval.contains(&line.time));
     let line = lines.find(|line| has_phrase(line, RETRY_PHRASES))?;
-    let (text, at) =
-        (quote(&log_format::format_line(context.case, line.text)), formatting::format_timestamp(line.time));
+    let (text, at) = (quote(&log_format::format_line(context.case, line.text)), format_timestamp(line.time));
     Some((line.time, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))
 }
 
@@ -449,7 +431,7 @@ fn describe_data_flow(
         return None;
     }
     let messages = &context.recording.record.messages;
-    let endpoints = |message: &Message| [message.from, message.to].map(|host| message_trace::host_name(context, host));
+    let endpoints = |message: &Message| [message.from, message.to].map(|host| host_name(context, host));
     let contacted_hosts = |node: &str| -> BTreeSet<&str> {
         let links = messages.iter().map(endpoints).filter(|link| link.contains(&node));
         links.flatten().filter(|host| is_peer(host, node)).collect()
@@ -458,7 +440,7 @@ fn describe_data_flow(
     if !source_contacts.contains(reader) {
         let shared_contacts: Vec<&str> = source_contacts.intersection(&reader_contacts).copied().collect();
         if !shared_contacts.is_empty() {
-            let shared_contacts = formatting::format_list(&shared_contacts);
+            let shared_contacts = format_list(&shared_contacts);
             return Some(format!(
                 "{source} and {reader} never contacted each other, but both had connections with {shared_contacts}."
             ));
@@ -472,7 +454,7 @@ fn describe_data_flow(
 }
 
 fn quote(output: &str) -> String {
-    formatting::truncate_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
+    truncate_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
 }
 
 #[cfg(test)]

@@ -181,6 +181,10 @@ impl Builder<'_, '_> {
         moment
     }
 
+    fn add_fault_period(&mut self, period: &Range<Duration>) -> Range<Moment> {
+        self.add_moment(period.start, Phase::Fault)..self.add_moment(period.end, Phase::Fault)
+    }
+
     fn add_strip(&mut self, center: u64, width: u64, moments: Range<Moment>, class: &str) {
         self.diagram.strips.push(Strip { left: center - width / 2, width, moments, class: class.to_owned() });
     }
@@ -224,14 +228,14 @@ impl Builder<'_, '_> {
         for fault in self.context.faults() {
             let step = self.context.fault_step(fault.step_id);
             let Some(step) = step.filter(|step| !step.fault.stops_processes()) else { continue };
-            if !overlaps(&(fault.start_time..fault.end_time), &self.window) {
+            let period = fault.start_time..fault.end_time;
+            if !overlaps(&period, &self.window) {
                 continue;
             }
 
             let targets: Vec<u64> =
                 target_hosts(self.context, step).iter().filter_map(|host| self.x_of(host)).collect();
-            let moments =
-                self.add_moment(fault.start_time, Phase::Fault)..self.add_moment(fault.end_time, Phase::Fault);
+            let moments = self.add_fault_period(&period);
             let is_partition = ["partition", "one-way", "flapping"].contains(&step.fault.family());
             for x in targets.iter().filter(|_| !is_partition) {
                 self.add_strip(*x, self.column_width(), moments.clone(), "band");
@@ -265,7 +269,7 @@ impl Builder<'_, '_> {
                 is_during && is_across && message.stopped_by.is_none()
             });
             if overlaps(period, &self.window) && !is_crossed {
-                let moments = self.add_moment(period.start, Phase::Fault)..self.add_moment(period.end, Phase::Fault);
+                let moments = self.add_fault_period(period);
                 self.diagram.cuts.push(Cut { x, moments });
             }
         }
@@ -279,7 +283,7 @@ impl Builder<'_, '_> {
     fn add_lane(&mut self, lane: &Lane) {
         let center = self.x_of(&lane.name).expect("every lane has a column");
         for (period, fault) in &lane.outages {
-            let moments = self.add_moment(period.start, Phase::Fault)..self.add_moment(period.end, Phase::Fault);
+            let moments = self.add_fault_period(period);
             self.add_strip(center, self.column_width() - 8, moments.clone(), "band");
             self.add_label(moments.start, center, fault, "fault");
             self.add_label(moments.end, center, "restarted", "fault");
@@ -335,8 +339,7 @@ impl Builder<'_, '_> {
     fn is_decisive(&self, lane: &Lane, bar: &Bar) -> bool {
         let Some(miss) = &self.account.miss else { return true };
         let start = bar.period.start;
-        let since =
-            miss.write.operation().and_then(|index| self.context.operation(index)).map(|write| write.invocation.time);
+        let since = self.context.operation(miss.write.operation()).map(|write| write.invocation.time);
         let is_arrival = miss.arrival.as_ref().is_some_and(|arrival| arrival.host == lane.name && arrival.at == start);
         is_arrival
             || bar.kind != BarKind::Role && miss.involves(&lane.name) && since <= Some(start) && start <= miss.time()
@@ -366,10 +369,10 @@ impl Builder<'_, '_> {
         if let Some(named) = self.names.get(text) {
             return named.position;
         }
-        if !self.unnamed_values.iter().any(|other| other == text) {
+        let position = self.unnamed_values.iter().position(|other| other == text).unwrap_or_else(|| {
             self.unnamed_values.push(text.to_owned());
-        }
-        let position = self.unnamed_values.iter().position(|other| other == text).unwrap_or_default();
+            self.unnamed_values.len() - 1
+        });
         let free_count = HUE_COUNT.saturating_sub(self.names.all().len()).max(1);
         HUE_COUNT - free_count + position % free_count
     }
@@ -377,14 +380,14 @@ impl Builder<'_, '_> {
     fn add_arrows(&mut self) {
         let mut labeled_sends = BTreeSet::new();
         for message in self.messages.clone().into_iter().take(MAX_ARROWS) {
-            let CausedMessage { sender, receiver, .. } = *message;
             let Some((from_x, to_x)) = self.ends(message) else { continue };
-            let operation = message.parents.operation.and_then(|index| self.context.operation(index));
-            let is_anomalous =
-                receiver == CLIENTS && message.parents.operation == self.context.culprit() && operation.is_some();
+            let operation = self.context.operation(message.parents.operation);
+            let is_anomalous = message.receiver == CLIENTS
+                && message.parents.operation == self.context.culprit()
+                && operation.is_some();
             let text = match operation {
-                Some(operation) if sender == CLIENTS => labels::request(self.names, operation),
-                Some(operation) if receiver == CLIENTS => labels::response(self.account, self.names, operation),
+                Some(operation) if message.sender == CLIENTS => labels::request(self.names, operation),
+                Some(operation) if message.receiver == CLIENTS => labels::response(self.account, self.names, operation),
                 _ => message.label.clone().unwrap_or_else(|| labels::message(self.account, self.names, message)),
             };
 
@@ -447,8 +450,11 @@ impl Builder<'_, '_> {
                 if is_anomalous { "request anomalous" } else { "request" },
             );
 
-            let own_messages = self.messages.iter().take(MAX_ARROWS);
-            let own_messages = own_messages.filter(|message| message.parents.operation == Some(operation.index()));
+            let own_messages = self
+                .messages
+                .iter()
+                .take(MAX_ARROWS)
+                .filter(|message| message.parents.operation == Some(operation.index()));
             let links: Vec<[&str; 2]> = own_messages.map(|message| [message.sender, message.receiver]).collect();
             if links.iter().all(|[sender, _]| *sender != CLIENTS) {
                 self.add_label(moments.start, x, &labels::request(self.names, operation), "note");

@@ -38,8 +38,7 @@ fn describe_result(account: &Account<'_>, names: &ValueNames, result: &Value) ->
         _ if result.is_nil() => Vec::new(),
         (Some(items), _) => items.iter().collect(),
         (_, Some(entries)) => {
-            let copies = account.replicas.iter().flat_map(|replica| &replica.copies);
-            let has_copy = |key: &Value| copies.clone().any(|copy| client_key(copy.key) == text(key));
+            let has_copy = |key: &Value| account.copies().any(|copy| client_key(copy.key) == text(key));
             entries.iter().filter(|(key, _)| has_copy(key)).map(|(_, value)| value).collect()
         }
         (None, None) => return name(result),

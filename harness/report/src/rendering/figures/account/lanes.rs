@@ -71,8 +71,8 @@ pub(super) fn build(
     window: &RangeInclusive<Duration>,
 ) -> Vec<Lane> {
     let to_lane = |replica: &Replica<'_>| {
-        let mut tracks = vec![role_track(replica), transaction_track(context, account, replica)];
-        tracks.push(log_track(names, replica));
+        let mut tracks =
+            vec![role_track(replica), transaction_track(context, account, replica), log_track(names, replica)];
         for key in replica.copies.iter().map(|copy| copy.key).collect::<BTreeSet<_>>() {
             tracks.push(value_track(account, names, replica, key));
         }

@@ -47,13 +47,12 @@ impl Figure {
         steps: &[Step],
     ) -> Figure {
         let (diagram, rows) = diagram::build(context, account, names, steps);
-        let copies = || account.replicas.iter().flat_map(|replica| &replica.copies);
         let legend = [
             (true, "Time runs down, not to scale."),
             (steps.iter().any(|step| step.is_deciding), "A red number is the deciding event."),
-            (copies().next().is_some(), "A bar is a stored value."),
+            (account.copies().next().is_some(), "A bar is a stored value."),
             (diagram.strips.iter().any(|strip| strip.class == "volatile"), "Dashed bars are not on disk."),
-            (copies().any(|copy| !copy.value.siblings.is_empty()), "A plus sign adds a sibling."),
+            (account.copies().any(|copy| !copy.value.siblings.is_empty()), "A plus sign adds a sibling."),
             (!diagram.readings.is_empty(), "A ring is a read."),
             (!diagram.cuts.is_empty(), "A zigzag line is a partition."),
         ];

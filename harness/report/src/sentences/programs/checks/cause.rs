@@ -9,10 +9,8 @@ use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
 
 use super::statements::{self, Statement, has_arrived, may_write};
 use super::{FailedCheck, disagreement};
-use crate::facts::context::ReportContext;
 use crate::facts::message_trace::DeliveryOutcome;
-use crate::sentences::fault_text::FaultWindow;
-use crate::sentences::formatting::{self, format_timestamp};
+use crate::sentences::formatting::{format_count, format_list, format_timestamp};
 use crate::sentences::programs;
 use crate::sentences::programs::Fact;
 use crate::sentences::step::Step;
@@ -30,18 +28,21 @@ const MAX_RECENT_WRITES: usize = 6;
 const MAX_CANDIDATES: usize = 100;
 
 /// Returns the steps of the `Cause` line.
-pub(super) fn steps(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Vec<Step> {
-    let operations: Vec<&Operation<'_>> = context.operations_at(&check.evidence.operations).collect();
-    let statements = statements::find(context, check, &[]);
-    let mut facts = disagreement::request_facts(context, check, &statements);
-    if let Some((write, value)) = disagreement::find_last_write(context, &operations, check) {
+pub(crate) fn steps(check: FailedCheck<'_>) -> Vec<Step> {
+    let operations: Vec<_> = check.context.operations_at(&check.evidence.operations).collect();
+    let statements = statements::find(check, &[]);
+    let mut facts = disagreement::request_facts(check, &statements);
+    if let Some((write, value)) = disagreement::find_last_write(&operations, check) {
         let (time, sentence) = describe_operation(write);
         facts.push((time, format!("{sentence} It sent {}, which only one of the queries returned.", code(value))));
-        facts.extend(concurrency_fact(context, &operations, check, Some(write.index())));
-        facts.extend(fault_facts(context, check, &[write]));
+        facts.extend(concurrency_fact(&operations, check, Some(write.index())));
+        facts.extend(fault_facts(check, &[write]));
     } else {
-        facts.extend(operation_facts(context, &operations, check));
-        facts.extend(fault_facts(context, check, &operations));
+        if operations.len() <= MAX_OPERATIONS {
+            facts.extend(operations.iter().copied().map(describe_operation));
+        }
+        facts.extend(concurrency_fact(&operations, check, None).or_else(|| writes_before_violation(check)));
+        facts.extend(fault_facts(check, &operations));
     }
     facts.extend(match check.mismatch() {
         Mismatch::Duplicates(_) => repeated_request(&statements, check).or_else(|| lost_request(&statements)),
@@ -49,30 +50,19 @@ pub(super) fn steps(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Vec<
         _ => lost_request(&statements),
     });
     if matches!(check.mismatch(), Mismatch::Ids { .. }) {
-        facts.extend(last_handover(&statements::find_in_both_directions(context, check, &[]), check));
+        facts.extend(last_handover(&statements::find_in_both_directions(check, &[]), check));
     }
     programs::cause::to_steps(facts)
-}
-
-/// Describes the operations if there are few, and names two acknowledged operations that overlapped.
-fn operation_facts(context: &ReportContext<'_>, operations: &[&Operation<'_>], check: FailedCheck<'_>) -> Vec<Fact> {
-    let mut facts: Vec<Fact> = Vec::new();
-    if operations.len() <= MAX_OPERATIONS {
-        facts.extend(operations.iter().map(|operation| describe_operation(operation)));
-    }
-    facts
-        .extend(concurrency_fact(context, operations, check, None).or_else(|| writes_before_violation(context, check)));
-    facts
 }
 
 /// Names two acknowledged operations that overlapped and that are not both reads. If `required_index` is given, one of
 /// them is the operation with that index.
 fn concurrency_fact(
-    context: &ReportContext<'_>,
     operations: &[&Operation<'_>],
     check: FailedCheck<'_>,
     required_index: Option<u64>,
 ) -> Option<Fact> {
+    let context = check.context;
     // Operations that ended while the rule still held did not break it by overlapping.
     let last_held_at = check.violation.last_held_at.unwrap_or_default();
     let acknowledged = || {
@@ -94,7 +84,7 @@ fn concurrency_fact(
     let other_count = acknowledged()
         .filter(|other| other.index() != earlier.index() && overlaps(other, later) && may_write(context, other))
         .count();
-    let others = (other_count > 0).then(|| format!(" So did {}.", formatting::format_count(other_count, "more write")));
+    let others = (other_count > 0).then(|| format!(" So did {}.", format_count(other_count, "more write")));
     let sentence = format!(
         "{} and {} both involve {}. They ran concurrently at {} and succeeded.{}",
         name_operation(earlier),
@@ -107,17 +97,17 @@ fn concurrency_fact(
 }
 
 /// Names the writes that ran between the last successful evaluation of an `always` rule and its violation.
-fn writes_before_violation(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<Fact> {
+fn writes_before_violation(check: FailedCheck<'_>) -> Option<Fact> {
+    let context = check.context;
     let last_held_at = check.violation.last_held_at.filter(|_| check.record.kind == CheckKind::Always)?;
     let writes: Vec<String> = (context.operations.iter())
-        .filter(|operation| may_write(context, operation) && !matches!(operation.outcome(), Outcome::Fail))
+        .filter(|operation| may_write(context, operation) && operation.outcome() != Outcome::Fail)
         .filter(|operation| {
             context.end_time(operation) > last_held_at && operation.invocation.time <= check.violation.at
         })
         .map(name_operation)
         .collect();
-    let sentence =
-        format!("Between the last evaluation that held and the violation, {} ran.", formatting::format_list(&writes));
+    let sentence = format!("Between the last evaluation that held and the violation, {} ran.", format_list(&writes));
     (1..=MAX_RECENT_WRITES).contains(&writes.len()).then_some((check.violation.at, sentence))
 }
 
@@ -136,9 +126,8 @@ fn describe_operation(operation: &Operation<'_>) -> Fact {
 }
 
 /// Describes the effective faults before the violation. With many faults, only those near the operations are described.
-fn fault_facts(context: &ReportContext<'_>, check: FailedCheck<'_>, operations: &[&Operation<'_>]) -> Vec<Fact> {
-    let mut faults: Vec<FaultWindow> =
-        context.faults().filter(|fault| fault.is_effective && fault.start_time <= check.violation.at).collect();
+fn fault_facts(check: FailedCheck<'_>, operations: &[&Operation<'_>]) -> Vec<Fact> {
+    let mut faults: Vec<_> = check.context.effective_faults(check.violation.at).collect();
     if faults.len() > MAX_FAULTS {
         let Some(first_operation) = operations.first() else { return Vec::new() };
         faults.retain(|fault| fault.end_time >= first_operation.invocation.time);
@@ -146,10 +135,10 @@ fn fault_facts(context: &ReportContext<'_>, check: FailedCheck<'_>, operations: 
     let mut facts: Vec<Fact> = faults
         .iter()
         .take(MAX_FAULTS)
-        .filter_map(|fault| programs::cause::describe_fault(context, fault, &[]))
+        .filter_map(|fault| programs::cause::describe_fault(check.context, fault, &[]))
         .collect();
     facts.extend(faults.get(MAX_FAULTS).map(|fault| {
-        (fault.start_time, format!("{} followed.", formatting::format_count(faults.len() - MAX_FAULTS, "more fault")))
+        (fault.start_time, format!("{} followed.", format_count(faults.len() - MAX_FAULTS, "more fault")))
     }));
     facts
 }

@@ -7,37 +7,31 @@ use netsplit_diagnosis::records::checks::Mismatch;
 
 use super::FailedCheck;
 use super::statements::{self, Statement, has_arrived, may_write};
-use crate::facts::context::ReportContext;
 use crate::sentences::programs::Fact;
 
 /// Returns the last write among `operations` that sent a value on which the queries disagree, and that value. Returns
 /// `None` if there is no such write, or if the check failed in another way.
 pub(super) fn find_last_write<'o, 'h, 'c>(
-    context: &ReportContext<'_>,
     operations: &[&'o Operation<'h>],
     check: FailedCheck<'c>,
 ) -> Option<(&'o Operation<'h>, &'c str)> {
     let Mismatch::Disagreement { distinct_values, .. } = check.mismatch() else { return None };
     let values = || distinct_values.iter().flatten().filter(|value| **value != check.evidence.key);
     let mut writes = (operations.iter().copied().rev())
-        .filter(|operation| may_write(context, operation) && !matches!(operation.outcome(), Outcome::Fail));
+        .filter(|operation| may_write(check.context, operation) && operation.outcome() != Outcome::Fail);
     writes.find_map(|write| Some((write, values().find(|value| request_mentions(write, value))?.as_str())))
 }
 
 /// Describes the last request that gave each of the two queried nodes its own value. `all_statements` are the requests
 /// that mention the offending row.
-pub(super) fn request_facts(
-    context: &ReportContext<'_>,
-    check: FailedCheck<'_>,
-    all_statements: &[Statement<'_>],
-) -> Vec<Fact> {
+pub(super) fn request_facts(check: FailedCheck<'_>, all_statements: &[Statement<'_>]) -> Vec<Fact> {
     let Mismatch::Disagreement { distinct_values, other_node, .. } = check.mismatch() else { return Vec::new() };
     let nodes = [check.violation.observation.node.as_deref(), other_node.as_deref()];
     let is_delivered_to =
         |statement: &Statement<'_>, node: &str| statement.to == node && has_arrived(statement.outcome);
     let find_last = |(node, values): (Option<&str>, &Vec<String>)| {
         let node = node.filter(|_| nodes[0] != nodes[1] && !values.is_empty())?;
-        let statements = statements::find(context, check, values);
+        let statements = statements::find(check, values);
         statements.into_iter().rfind(|statement| is_delivered_to(statement, node))
     };
     let mut writes: Vec<Statement<'_>> = nodes.into_iter().zip(distinct_values).filter_map(find_last).collect();

@@ -6,7 +6,7 @@
 //! | `disagreement` | Traces the values on which two queries disagree. |
 //! | `statements` | Finds the requests between services that mention the offending row. |
 
-mod cause;
+pub(crate) mod cause;
 mod disagreement;
 pub(crate) mod statements;
 
@@ -18,7 +18,6 @@ use netsplit_diagnosis::records::checks::{CheckKind, CheckRecord, CheckViolation
 
 use crate::facts::context::ReportContext;
 use crate::sentences::formatting;
-use crate::sentences::step::Step;
 
 /// The maximum number of messages that the diagram labels, and the maximum length of the request in a label.
 const MAX_HOPS: usize = 6;
@@ -35,6 +34,7 @@ pub(crate) struct Hop<'a> {
 /// A failed check, together with the evidence that reports it.
 #[derive(Clone, Copy)]
 pub(crate) struct FailedCheck<'a> {
+    pub(crate) context: &'a ReportContext<'a>,
     record: &'a CheckRecord,
     violation: &'a CheckViolation,
     pub(crate) evidence: &'a Evidence,
@@ -42,27 +42,27 @@ pub(crate) struct FailedCheck<'a> {
 
 impl<'a> FailedCheck<'a> {
     /// Returns the failed check that `evidence` reports, or `None` if it reports another kind of finding.
-    pub(crate) fn from_evidence(context: &ReportContext<'a>, evidence: &Evidence) -> Option<FailedCheck<'a>> {
+    pub(crate) fn from_evidence(context: &'a ReportContext<'a>, evidence: &Evidence) -> Option<FailedCheck<'a>> {
         let (checker, evidence) = context.results.evidence().find(|(_, candidate)| *candidate == evidence)?;
         let (record, violation) = find_violation(context.recording, checker, evidence)?;
-        Some(FailedCheck { record, violation, evidence })
+        Some(FailedCheck { context, record, violation, evidence })
     }
 
     /// Returns the finding that the report describes in full, if that finding is a failed check.
-    pub(crate) fn first(context: &ReportContext<'a>) -> Option<FailedCheck<'a>> {
+    pub(crate) fn first(context: &'a ReportContext<'a>) -> Option<FailedCheck<'a>> {
         FailedCheck::from_evidence(context, context.counterexample()?.1)
     }
 
     /// Returns a title such as `Broken rule: shop violated "stock is never negative"`.
-    pub(crate) fn title(self, context: &ReportContext<'_>) -> String {
+    pub(crate) fn title(self) -> String {
         let name = formatting::truncate(&self.record.name);
         let asserting_node = self
             .violation
             .observation
             .node
             .as_deref()
-            .filter(|_| self.record.is_assertion && context.has_several_services());
-        let system = asserting_node.unwrap_or(context.subject());
+            .filter(|_| self.record.is_assertion && self.context.has_several_services());
+        let system = asserting_node.unwrap_or(self.context.subject());
         match self.record.kind {
             CheckKind::Unreachable => format!("Failed assertion: {system} reached \"{name}\""),
             _ if self.record.is_assertion => format!("Failed assertion: {system} violated \"{name}\""),
@@ -74,9 +74,9 @@ impl<'a> FailedCheck<'a> {
     }
 
     /// Returns the `Expected` line.
-    pub(crate) fn expected_line(self, context: &ReportContext<'_>) -> String {
+    pub(crate) fn expected_line(self) -> String {
         let subject = formatting::capitalize(&describe::subject(self.record));
-        let mut checks = context.case.deployment().application().checks();
+        let mut checks = self.context.case.deployment().application().checks();
         let is_this_check =
             |kind, name| !self.record.is_assertion && (kind, name) == (self.record.kind, &*self.record.name);
         let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {
@@ -87,8 +87,8 @@ impl<'a> FailedCheck<'a> {
             };
         };
         let when = if kind == CheckKind::Eventually {
-            let limit = describe::format_seconds(check.time_limit(context.case.plan.largest_clock_step()));
-            format!("within {limit} {}", describe::after_main_phase(has_faults(context)))
+            let limit = describe::format_seconds(check.time_limit(self.context.case.largest_clock_step()));
+            format!("within {limit} {}", describe::after_main_phase(has_faults(self.context)))
         } else {
             "throughout the run".to_owned()
         };
@@ -96,19 +96,14 @@ impl<'a> FailedCheck<'a> {
     }
 
     /// Returns the `Observed` line, without the final period.
-    pub(crate) fn observed_line(self, context: &ReportContext<'_>) -> String {
-        describe::violation(context.recording.checks(), self.record, self.violation, has_faults(context))
-    }
-
-    /// Returns the steps of the `Cause` line. There are none if the recording shows nothing beyond the violation.
-    pub(crate) fn cause_steps(self, context: &ReportContext<'_>) -> Vec<Step> {
-        cause::steps(context, self)
+    pub(crate) fn observed_line(self) -> String {
+        describe::violation(self.context.recording.checks(), self.record, self.violation, has_faults(self.context))
     }
 
     /// Returns the first and the last messages between services that carry the offending row.
-    pub(crate) fn trail<'c>(self, context: &ReportContext<'c>) -> Vec<Hop<'c>> {
-        let mut hops: Vec<Hop<'c>> = Vec::new();
-        for statement in statements::find_in_both_directions(context, self, &[]) {
+    pub(crate) fn trail(self) -> Vec<Hop<'a>> {
+        let mut hops: Vec<Hop<'a>> = Vec::new();
+        for statement in statements::find_in_both_directions(self, &[]) {
             let command: String =
                 statement.text.split(' ').take(2).collect::<Vec<_>>().join(" ").chars().take(MAX_LABEL_CHARS).collect();
             let hop = match statement.returned_at {

@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_diagnosis::checks::describe::code;
-use netsplit_nemesis::CLIENTS;
 
 use super::FailedCheck;
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
+use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage};
 use crate::sentences::formatting::format_timestamp;
 
 /// The number of characters that are kept at the start and at the end of a long request. The parameters of a prepared
@@ -52,25 +51,21 @@ struct Exchange<'m, 'a> {
 
 /// Returns the requests up to the violation that mention the offending row, in the order in which they were sent.
 /// Unless `values` is empty, a request must also mention one of them.
-pub(crate) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>, values: &[String]) -> Vec<Statement<'a>> {
-    let mut statements = find_in_both_directions(context, check, values);
+pub(super) fn find<'a>(check: FailedCheck<'a>, values: &[String]) -> Vec<Statement<'a>> {
+    let mut statements = find_in_both_directions(check, values);
     statements.retain(|statement| statement.returned_at.is_none());
     statements
 }
 
 /// Like [`find`], but also returns the requests whose response mentions the row.
-pub(crate) fn find_in_both_directions<'a>(
-    context: &ReportContext<'a>,
-    check: FailedCheck<'_>,
-    values: &[String],
-) -> Vec<Statement<'a>> {
+pub(crate) fn find_in_both_directions<'a>(check: FailedCheck<'a>, values: &[String]) -> Vec<Statement<'a>> {
     // A single character would match every message.
     if check.evidence.key.len() < 2 {
         return Vec::new();
     }
     let terms = SearchTerms::new([&check.evidence.key]);
-    let messages = message_trace::trace_messages(context, |sent_at, _| sent_at <= check.violation.at);
-    let mut exchanges = group_exchanges(context, &messages);
+    let messages = message_trace::trace_messages(check.context, |sent_at, _| sent_at <= check.violation.at);
+    let mut exchanges = group_exchanges(&messages);
     let value_terms = (!values.is_empty()).then(|| SearchTerms::new(values));
     let mentions_row = |packets: &[&TracedMessage<'_>]| {
         std::iter::once(&terms).chain(&value_terms).all(|terms| packets.iter().any(|packet| packet.has_word(terms)))
@@ -80,8 +75,8 @@ pub(crate) fn find_in_both_directions<'a>(
         let (first_packet, last_packet) = (request.first()?, request.last()?);
         Some(Statement {
             sent_at: first_packet.sent_at,
-            from: host_name(context, first_packet.from),
-            to: host_name(context, first_packet.to),
+            from: first_packet.sender,
+            to: first_packet.receiver,
             text: abbreviate(&request.iter().map(|packet| packet.text()).collect::<Vec<_>>().join(" ")),
             outcome: last_packet.outcome,
             returned_at: response.filter(|_| !mentions_row(request)).map(|response| response.sent_at),
@@ -92,15 +87,12 @@ pub(crate) fn find_in_both_directions<'a>(
 }
 
 /// Groups the packets between services into requests, and pairs each request with its response.
-fn group_exchanges<'m, 'a>(context: &ReportContext<'_>, messages: &'m [TracedMessage<'a>]) -> Vec<Exchange<'m, 'a>> {
+fn group_exchanges<'m, 'a>(messages: &'m [TracedMessage<'a>]) -> Vec<Exchange<'m, 'a>> {
     let mut exchanges: Vec<Exchange<'m, 'a>> = Vec::new();
     let mut last_by_connection: BTreeMap<(u16, u16, u16), usize> = BTreeMap::new();
     // With several requests in flight, the packets do not show which response belongs to which request.
     let mut pipelined_connections = BTreeSet::new();
-    let involves_clients = |message: &TracedMessage<'_>| {
-        [message.from, message.to].iter().any(|host| host_name(context, *host) == CLIENTS)
-    };
-    for message in messages.iter().filter(|message| !message.is_connection_attempt() && !involves_clients(message)) {
+    for message in messages.iter().filter(|message| !message.is_connection_attempt() && !message.involves_clients()) {
         let (port, is_request) = message.connection;
         let connection = if is_request { (message.from, message.to, port) } else { (message.to, message.from, port) };
         let unanswered = last_by_connection.get(&connection).map(|index| &mut exchanges[*index]);
@@ -136,8 +128,7 @@ fn abbreviate(text: &str) -> String {
 
 /// Returns `false` if the operation is known to be read-only.
 pub(super) fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
-    let action = context.case.deployment().application().actions.get(operation.f());
-    match action {
+    match context.case.deployment().application().actions.get(operation.f()) {
         Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
         None => operation.f() != "read",
     }
