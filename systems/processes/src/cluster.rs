@@ -37,9 +37,10 @@ macro_rules! forward_to_both_clusters {
 /// Defines methods that only work in virtual time. In real time, each method does nothing and returns the given
 /// fallback value.
 macro_rules! engine_only {
-    ($($name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)? = $nothing:expr;)*) => {
+    ($($(#[$doc:meta])* $name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)? = $nothing:expr;)*) => {
         $(
             #[doc = concat!("See [`Engine::", stringify!($name), "`]. Does nothing in real time.")]
+            $(#[$doc])*
             pub fn $name(self: $this $(, $argument: $kind)*) $(-> $result)? {
                 match self {
                     Cluster::Virtual(engine) => engine.$name($($argument),*),
@@ -107,6 +108,10 @@ impl Cluster {
         is_open(&Cluster, end: End) -> bool = true;
         timers_set(&Cluster) -> BTreeMap<Duration, u64> = BTreeMap::new();
         files_read(&Cluster) -> Vec<PathBuf> = Vec::new();
+        /// The timeouts are then unknown, so this returns the default.
+        timeouts(&Cluster, end: End) -> Timeouts = Timeouts::default();
+        /// Power loss is then not supported, so this returns `false`.
+        is_off(&Cluster, node: NodeId) -> bool = false;
     }
 
     /// See [`Engine::expire`]. In real time, this resets the connection.
@@ -114,22 +119,6 @@ impl Cluster {
         match self {
             Cluster::Virtual(engine) => engine.expire(end),
             Cluster::Real(cluster) => cluster.reset(end),
-        }
-    }
-
-    /// See [`Engine::timeouts`]. In real time the timeouts are unknown, so this returns the default.
-    pub fn timeouts(&self, end: End) -> Timeouts {
-        match self {
-            Cluster::Virtual(engine) => engine.timeouts(end),
-            Cluster::Real(_) => Timeouts::default(),
-        }
-    }
-
-    /// See [`Engine::is_off`]. Always returns `false` in real time, where power loss is not supported.
-    pub fn is_off(&self, node: NodeId) -> bool {
-        match self {
-            Cluster::Virtual(engine) => engine.is_off(node),
-            Cluster::Real(_) => false,
         }
     }
 

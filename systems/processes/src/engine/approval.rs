@@ -4,10 +4,8 @@
 //! example, another thread may read the byte that made a pipe ready, and the approved `read` would block the whole
 //! cluster in the kernel.
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ResumeAction, ThreadId, WatchedFd};
+use crate::engine::{Action, Call, Engine, ResumeAction, ThreadId, WatchedFd};
 
 /// The assumption under which the kernel may execute a thread's call.
 #[derive(Debug)]

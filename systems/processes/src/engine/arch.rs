@@ -47,6 +47,13 @@ pub(crate) fn skip_syscall(entry_registers: &Registers, value: i64) -> Registers
     Registers { orig_rax: u64::MAX, rax: value as u64, ..*entry_registers }
 }
 
+/// Returns registers for the same system call with modified arguments.
+pub(crate) fn with_args(registers: &Registers, modify_args: impl FnOnce(&mut [u64; 6])) -> Registers {
+    let (number, mut args) = decode_syscall(registers);
+    modify_args(&mut args);
+    replace_syscall(registers, number, args)
+}
+
 /// Returns registers that make a finished system call return `value`, with the arguments restored to their values at
 /// entry.
 pub(crate) fn finish_syscall(entry_registers: &Registers, value: i64) -> Registers {

@@ -8,13 +8,11 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{BREAKPOINT_INSTRUCTION, Registers};
+use crate::engine::arch::BREAKPOINT_INSTRUCTION;
 use crate::engine::instructions::{LOOKBEHIND_BYTES, ends_with_call_or_function_end};
-use crate::engine::memory::Memory;
 use crate::engine::start::poke;
-use crate::engine::tasks::{ProcessId, Thread, ThreadId};
 use crate::engine::turn::ignore_esrch;
+use crate::engine::{Engine, Memory, ProcessId, Registers, Thread, ThreadId};
 
 /// Maps each breakpoint's process and address to the original code byte.
 pub(crate) type Breakpoints = BTreeMap<(ProcessId, u64), u8>;
@@ -41,11 +39,9 @@ impl Engine {
             return Ok(());
         }
         let Ok([original_byte]) = Memory(tid).read::<1>(address) else { return Ok(()) };
-        match poke(tid, address, &[BREAKPOINT_INSTRUCTION]) {
-            Ok(()) => drop(self.breakpoints.insert((process, address), original_byte)),
-            // The code is not writable, so skip this breakpoint.
-            Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
-            Err(error) => return Err(Error::system("setting a breakpoint")(error)),
+        // The breakpoint is skipped if the code is not writable.
+        if try_poke(tid, address, &[BREAKPOINT_INSTRUCTION]).map_err(Error::system("setting a breakpoint"))? {
+            self.breakpoints.insert((process, address), original_byte);
         }
         Ok(())
     }
@@ -53,14 +49,14 @@ impl Engine {
     /// Returns whether the thread was trapped by a breakpoint. The address alone is not enough, because single-stepping
     /// a jump can also stop just after a breakpoint.
     fn is_after_breakpoint(&self, thread_id: ThreadId, registers: &Registers) -> bool {
-        let Thread { process, tid, .. } = self.tasks.threads[&thread_id];
+        let Thread { process, tid, .. } = self.tasks[thread_id];
         self.breakpoints.contains_key(&(self.tasks.memory_owner(process), registers.rip.wrapping_sub(1)))
             && ptrace::getsiginfo(tid).is_ok_and(|signal| signal.si_code == libc::SI_KERNEL)
     }
 
     /// If the thread has hit a breakpoint, removes the breakpoint, rewinds `rip` to its address and returns `true`.
     pub(crate) fn handle_breakpoint_hit(&mut self, thread_id: ThreadId, registers: &Registers) -> Result<bool, Error> {
-        let Thread { process, tid, .. } = self.tasks.threads[&thread_id];
+        let Thread { process, tid, .. } = self.tasks[thread_id];
         if !self.is_after_breakpoint(thread_id, registers) {
             return Ok(false);
         }
@@ -68,26 +64,26 @@ impl Engine {
         let removed_byte = self.breakpoints.remove(&(self.tasks.memory_owner(process), address));
         let Some(original_byte) = removed_byte else { return Ok(false) };
         ignore_esrch(poke(tid, address, &[original_byte]))?;
-        ignore_esrch(ptrace::setregs(tid, libc::user_regs_struct { rip: address, ..*registers }))?;
+        ignore_esrch(ptrace::setregs(tid, Registers { rip: address, ..*registers }))?;
         Ok(true)
     }
 
     /// Removes the breakpoints of all matching processes. This is called before a fork or exec, and when breakpoints
     /// are no longer needed.
     pub(crate) fn remove_breakpoints(&mut self, matches_process: impl Fn(ProcessId) -> bool) -> Result<(), Error> {
-        let keys_to_remove: Vec<(ProcessId, u64)> =
-            self.breakpoints.keys().copied().filter(|&(process, _)| matches_process(process)).collect();
-        for key in keys_to_remove {
-            let Some(original_byte) = self.breakpoints.remove(&key) else { continue };
+        for ((process, address), original_byte) in self.breakpoints.extract_if(.., |key, _| matches_process(key.0)) {
+            let Some(thread) = self.tasks.process_threads(process).next() else { continue };
             // All threads are stopped and share memory, so any thread of the process can be used.
-            let thread = self.tasks.threads.values().find(|thread| thread.process == key.0);
-            let Some(tid) = thread.map(|thread| thread.tid) else { continue };
-            match poke(tid, key.1, &[original_byte]) {
-                // These errors mean that the code was unmapped or the process has exited.
-                Ok(()) | Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
-                Err(error) => return Err(Error::system("removing a breakpoint")(error)),
-            }
+            try_poke(thread.tid, address, &[original_byte]).map_err(Error::system("removing a breakpoint"))?;
         }
         Ok(())
+    }
+}
+
+/// Writes to a program's code. Returns `false` if the code is unmapped or not writable, or if the process has exited.
+pub(crate) fn try_poke(tid: Pid, address: u64, bytes: &[u8]) -> Result<bool, Errno> {
+    match poke(tid, address, bytes) {
+        Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => Ok(false),
+        result => result.map(|()| true),
     }
 }

@@ -9,12 +9,10 @@ use nix::libc;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{self, Registers};
-use crate::engine::memory::Memory;
-use crate::engine::tasks::{ExitAction, ExitCallback, ProcessId, ThreadId, Wait};
-use crate::program::NodeId;
+use crate::engine::random::random_bytes;
+use crate::engine::tasks::ExitCallback;
+use crate::engine::{Engine, ExitAction, Memory, ProcessId, Registers, ThreadId, Wait, arch};
+use crate::{Error, NodeId};
 
 /// A system call that a thread is stopped at the entry of.
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +40,11 @@ impl Call {
         self.args[index] as i32
     }
 
+    /// Returns the first argument, for a call that operates on a descriptor.
+    pub(crate) fn fd(&self) -> i32 {
+        self.int_arg(0)
+    }
+
     /// Returns the link in `/proc` through which the engine reaches the caller's descriptor `fd`.
     pub(crate) fn fd_path(&self, fd: i32) -> PathBuf {
         format!("/proc/{}/fd/{fd}", self.tid).into()
@@ -66,7 +69,7 @@ impl Call {
 
     /// Lets the kernel execute the call unchanged. `callback` then returns the result that the program sees.
     pub(crate) fn pass_then(&self, callback: ExitCallback) -> Action {
-        Action::PassToKernelThen(self.entry_registers, ExitAction::Callback(callback))
+        Action::with_callback(self.entry_registers, callback)
     }
 }
 
@@ -84,6 +87,16 @@ pub(crate) enum Action {
     /// The thread blocks until it is woken or the optional deadline passes.
     Wait(Wait, Option<Duration>),
 }
+
+impl Action {
+    /// Lets the kernel execute the call in `registers`. `callback` then returns the result that the program sees.
+    pub(crate) fn with_callback(registers: Registers, callback: ExitCallback) -> Action {
+        Action::PassToKernelThen(registers, ExitAction::Callback(callback))
+    }
+}
+
+/// The result of a system call handler, or of one of its steps.
+pub(crate) type CallResult<T = Action> = Result<T, CallError>;
 
 /// An error returned by a system call handler.
 #[derive(Debug)]
@@ -108,7 +121,7 @@ impl From<Error> for CallError {
 
 impl Engine {
     /// Dispatches the call to its handler in [`crate::engine::dispatch`].
-    pub(crate) fn dispatch_call(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn dispatch_call(&mut self, call: &Call) -> CallResult {
         match self.handlers.get(call.number.id() as usize).copied().flatten() {
             Some(handler) => handler(self, call),
             None => Err(self.handle_unknown(call)),
@@ -132,7 +145,7 @@ impl Engine {
     }
 
     /// Handles miscellaneous calls that depend only on the state of the simulated machine.
-    pub(crate) fn handle_misc_syscall(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_misc_syscall(&mut self, call: &Call) -> CallResult {
         match call.number {
             S::getrandom => self.read_random(call, call.args[0], call.args[1]),
             S::sysinfo => self.handle_sysinfo(call),
@@ -157,35 +170,19 @@ impl Engine {
     }
 
     /// Writes `count` bytes from the node's random number generator to `address`, up to 1 MiB.
-    pub(crate) fn read_random(&mut self, call: &Call, address: u64, count: u64) -> Result<Action, CallError> {
+    pub(crate) fn read_random(&mut self, call: &Call, address: u64, count: u64) -> CallResult {
         let count = count.min(1 << 20) as usize;
-        let bytes = crate::engine::random::random_bytes(&mut self.node(call).rng, count);
+        let bytes = random_bytes(&mut self.node(call).rng, count);
         call.memory().write(address, &bytes)?;
         Ok(Action::Return(count as i64))
     }
 
     /// Emulates `sysinfo`. Every node reports 8 GiB of memory, half of it free.
-    fn handle_sysinfo(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_sysinfo(&mut self, call: &Call) -> CallResult {
         let uptime = self.node(call).clock.read(libc::CLOCK_BOOTTIME).as_secs();
         let mut sysinfo_words = [0; 14];
         (sysinfo_words[0], sysinfo_words[4], sysinfo_words[5], sysinfo_words[13]) = (uptime, 8 << 30, 4 << 30, 1);
         call.memory().write_words(call.args[0], &sysinfo_words)?;
         Ok(Action::Return(0))
     }
-}
-
-/// Passes a call to the kernel unchanged. This is for calls that the engine only needs to observe.
-#[expect(clippy::unnecessary_wraps, reason = "every system call handler returns a Result")]
-pub(crate) fn pass_through(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
-    Ok(Action::PassToKernel)
-}
-
-/// Fails a call with `EPERM`. This is for privileged calls and calls that access other processes.
-pub(crate) fn fail_with_eperm(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
-    Err(Errno::EPERM.into())
-}
-
-/// Fails a call with `ENOSYS`. This is for calls that are optional in kernel builds.
-pub(crate) fn fail_with_enosys(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
-    Err(Errno::ENOSYS.into())
 }

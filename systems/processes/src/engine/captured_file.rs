@@ -8,12 +8,11 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use crate::NodeId;
 use crate::engine::transfer::STDOUT_WRITE_COST;
 use crate::engine::vfs::ResolvedPath;
+use crate::engine::{Action, Call, CallResult, Engine};
 use crate::exec::{CAPTURE_DIRECTORY, CapturedWrite};
-use crate::program::NodeId;
 
 /// The name of the empty file in the node's system directory.
 const EMPTY_FILE_NAME: &str = "captured";
@@ -61,7 +60,7 @@ impl Engine {
     }
 
     /// Handles a write to the captured file.
-    pub(crate) fn capture_write(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn capture_write(&mut self, call: &Call) -> CallResult {
         let bytes = self.read_written_bytes(call)?;
         self.node(call).clock.charge_reads(STDOUT_WRITE_COST);
         let count = bytes.len();

@@ -4,13 +4,11 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::signals::ChildStateChange;
-use crate::engine::tasks::{ExitAction, ProcessId, ResumeAction, Thread, Wait};
 use crate::engine::time::encode_rusage;
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction, ProcessId, ResumeAction, Thread, Wait};
 
 /// The children and state changes that a wait call selects.
 #[derive(Clone, Copy, Debug)]
@@ -39,9 +37,9 @@ impl WaitRequest {
 
 impl Engine {
     /// Handles `wait4` and `waitid`. Unless `WNOHANG` is set, the thread blocks until a matching child changes state.
-    pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_wait(&mut self, call: &Call) -> CallResult {
         let request = self.parse_wait_request(call)?;
-        let parent = &self.tasks.processes[&call.process];
+        let parent = &self.tasks[call.process];
         let mut zombies =
             parent.zombie_children.iter().filter(|(child_pid, child)| request.matches(**child_pid, child.pgid));
         if let Some((&child_pid, child)) = zombies.next().filter(|_| request.options & libc::WEXITED != 0) {
@@ -81,7 +79,7 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    fn parse_wait_request(&mut self, call: &Call) -> Result<WaitRequest, CallError> {
+    fn parse_wait_request(&mut self, call: &Call) -> CallResult<WaitRequest> {
         let caller_pgid = self.process(call).pgid;
         let target_id = call.int_arg(usize::from(call.number == S::waitid));
         let target = match (call.number, call.int_arg(0) as u32) {
@@ -106,13 +104,13 @@ impl Engine {
         child: ProcessId,
         change: ChildStateChange,
         options: i32,
-    ) -> Result<Action, CallError> {
+    ) -> CallResult {
         let child_state = self.tasks.process_mut(child);
         if options & libc::WNOWAIT == 0 {
             child_state.unreported_state_change = None;
         }
         let child_pid = child_state.virtual_pid;
-        let [_, wstatus, infop, _, ..] = call.args;
+        let [_, wstatus, infop, ..] = call.args;
         if call.number == S::waitid {
             if infop != 0 {
                 call.memory().write(infop, &Siginfo::for_child(change.code, child_pid, change.status).0)?;
@@ -135,12 +133,12 @@ impl Engine {
 
 /// Finishes a wait call after the kernel has reported an exited child. Replaces the host's PID, UID and resource usage
 /// with virtual values.
-fn finish_wait(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_wait(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result < 0 {
         return Ok(result);
     }
     let is_waitid = call.number == S::waitid;
-    let child_pid = engine.tasks.threads[&call.thread].reaping_pid;
+    let child_pid = engine.tasks[call.thread].reaping_pid;
     let children = &mut engine.process(call).zombie_children;
     let Some(&child) = children.get(&child_pid) else { return Ok(result) };
     if !is_waitid || call.int_arg(3) & libc::WNOWAIT == 0 {

@@ -80,7 +80,8 @@ pub(crate) struct Clock {
     skew_ns: i64,
     /// A small random delay that this node adds to the run's start date.
     start_jitter: Duration,
-    boot_id: String,
+    /// Changes only when the node reboots.
+    pub(crate) boot_id: String,
     /// The number of reads with which the next instant begins. It is too small to add time.
     pub(crate) next_read_count: u64,
 }
@@ -141,11 +142,6 @@ impl Clock {
         self.monotonic_offset_ns = uptime_ns.wrapping_sub(to_nanos(self.time_since_run_start()));
         self.boot_id = random::random_uuid(rng);
         self.write_offsets();
-    }
-
-    /// Returns the boot ID, which changes only when the node reboots.
-    pub(crate) fn boot_id(&self) -> &str {
-        &self.boot_id
     }
 
     /// Advances the clock to the engine's time. If reads have already moved the clock past `now`, it keeps its value so
@@ -236,12 +232,12 @@ impl Clock {
 
     /// Advances the clock by the cost of `read_count` clock reads.
     pub(crate) fn charge_reads(&self, read_count: u64) {
-        self.data_page.set(READ_COUNT_WORD, self.data_page.get(READ_COUNT_WORD) + read_count);
+        self.data_page.set(READ_COUNT_WORD, self.read_count() + read_count);
     }
 
     /// Returns the time since the start of the run, including the cost of clock reads.
     pub(crate) fn time_since_run_start(&self) -> Duration {
-        let reads = self.data_page.get(READ_COUNT_WORD);
+        let reads = self.read_count();
         Duration::from_nanos(self.data_page.get(TIME_WORD)) + Duration::from_micros(reads / READS_PER_MICROSECOND)
     }
 

@@ -3,11 +3,9 @@
 //! A clock read takes 1/32 µs of simulated time, but an interpreter needs hundreds of times more CPU time for each
 //! iteration of such a loop. A scheduler that wakes 10 ms early and polls until its task is due would cost seconds.
 
-use crate::engine::Engine;
-use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, Registers, SYSCALL_INSTRUCTION};
+use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, SYSCALL_INSTRUCTION};
 use crate::engine::clock::{Clock, READS_PER_MICROSECOND};
-use crate::engine::revision::Revision;
-use crate::engine::tasks::ThreadId;
+use crate::engine::{Engine, Registers, Revision, ThreadId};
 
 /// With acceleration, a node uses up a time slice each time that it has read the clock this often in one instant.
 const READS_PER_ACCELERATED_SLICE: u32 = 1024;
@@ -39,7 +37,7 @@ const MIN_POLLING_READS: u64 = 64;
 pub(crate) struct ClockPolling {
     is_accelerated: bool,
     /// The number of reads on the running thread's node when the thread was last resumed.
-    reads_at_resume: u64,
+    pub(super) reads_at_resume: u64,
 }
 
 impl ClockPolling {
@@ -48,11 +46,6 @@ impl ClockPolling {
         if self.is_accelerated {
             clock.patch_code(YIELD_MASK_OFFSET, &(READS_PER_ACCELERATED_SLICE - 1).to_le_bytes());
         }
-    }
-
-    /// Records that a thread of the node with this clock is about to be resumed.
-    pub(crate) fn record_resume(&mut self, clock: &Clock) {
-        self.reads_at_resume = clock.read_count();
     }
 }
 
@@ -70,7 +63,7 @@ impl Engine {
         if entry_registers.rip != CLOCK_CODE_ADDRESS + YIELD_RETURN_OFFSET as u64 {
             return;
         }
-        let clock = &mut self.nodes[self.tasks.threads[&id].node.0].clock;
+        let clock = &mut self.nodes[self.tasks[id].node.0].clock;
         if self.clock_polling.is_accelerated {
             clock.charge_reads(READS_PER_SLICE);
         }
@@ -82,7 +75,7 @@ impl Engine {
     /// Returns whether the running thread keeps reading the clock. Such a loop makes a system call after a fixed number
     /// of reads, and its registers never repeat, so single-stepping the loop would only waste time.
     pub(super) fn is_polling_clock(&self, id: ThreadId) -> bool {
-        let read_count = self.nodes[self.tasks.threads[&id].node.0].clock.read_count();
+        let read_count = self.nodes[self.tasks[id].node.0].clock.read_count();
         read_count.saturating_sub(self.clock_polling.reads_at_resume) >= MIN_POLLING_READS
     }
 }

@@ -7,16 +7,14 @@ use std::os::unix::net::UnixStream;
 
 use nix::errno::Errno;
 use nix::sys::socket::sockopt::SocketError;
-use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockType, UnixAddr, connect, getsockopt, send, socket};
+use nix::sys::socket::{AddressFamily, SockFlag, SockType, UnixAddr, connect, getsockopt, socket};
 
-use crate::Error;
 use crate::engine::connections::{ConnectionState, Sockets};
 use crate::engine::sockets::ports::SocketState;
-use crate::engine::tasks::{ResumeAction, Wait};
+use crate::engine::sockets::try_send;
 use crate::engine::vfs::to_errno;
-use crate::engine::{Engine, arch};
-use crate::event::{End, Refusal};
-use crate::program::NodeId;
+use crate::engine::{Engine, ResumeAction, Wait};
+use crate::{End, Error, NodeId, Refusal};
 
 /// The number of filler bytes to queue on a connecting socket. This exceeds a quarter of any send buffer, so the kernel
 /// does not report the socket as writable.
@@ -33,8 +31,7 @@ impl Sockets {
         remote_address: SocketAddr,
     ) -> Result<End, Errno> {
         let engine_stream = self.connect_to_hub(socket_copy)?;
-        let filler_bytes =
-            send(socket_copy.as_raw_fd(), &vec![0; FILLER_BYTES], MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL)?;
+        let filler_bytes = try_send(socket_copy, &vec![0; FILLER_BYTES])?;
         let end = self.add_connection(
             node,
             local_address,
@@ -51,8 +48,8 @@ impl Sockets {
     pub(crate) fn connect_to_hub(&self, socket_copy: &OwnedFd) -> Result<UnixStream, Errno> {
         let hub_address = UnixAddr::new_abstract(format!("{}/hub", self.name_prefix).as_bytes())?;
         connect(socket_copy.as_raw_fd(), &hub_address)?;
-        let (engine_stream, _) = self.outgoing_listener.accept().map_err(|error| to_errno(&error))?;
-        engine_stream.set_nonblocking(true).map_err(|error| to_errno(&error))?;
+        let (engine_stream, _) = self.outgoing_listener.accept().map_err(to_errno)?;
+        engine_stream.set_nonblocking(true).map_err(to_errno)?;
         Ok(engine_stream)
     }
 
@@ -107,11 +104,9 @@ impl Engine {
             .iter()
             .find(|(_, thread)| matches!(thread.wait, Some(Wait::Connection(awaited_end)) if awaited_end == end));
         let Some((&id, thread)) = waiter else { return };
-        let fd = arch::decode_syscall(&thread.entry_registers).1[0] as i32;
-        let socket_copy = self.tasks.processes[&thread.process]
-            .descriptors
-            .get(&fd)
-            .and_then(|descriptor| descriptor.engine_copy.clone());
+        let fd = thread.syscall().1[0] as i32;
+        let socket_copy =
+            self.tasks[thread.process].descriptors.get(&fd).and_then(|descriptor| descriptor.engine_copy.clone());
         if let Some(connection) = self.sockets.connections.get_mut(&end) {
             connection.connect_reported = true;
             connection.error = None;

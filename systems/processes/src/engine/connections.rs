@@ -13,14 +13,11 @@ use nix::errno::Errno;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
 use nix::sys::socket::UnixAddr;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::Call;
 use crate::engine::sockets::dns::DnsServer;
 use crate::engine::sockets::loopback::Loopback;
 use crate::engine::sockets::ports::{Socket, SocketState};
-use crate::event::{End, Event};
-use crate::program::NodeId;
+use crate::engine::{Call, Engine};
+use crate::{End, Error, Event, NodeId};
 
 /// The state of all emulated sockets and connections.
 #[derive(Debug)]
@@ -107,14 +104,14 @@ pub(crate) enum ConnectionState {
 
 impl Sockets {
     pub(crate) fn new() -> Result<Sockets, Error> {
-        let prefix = format!("netsplit-{:016x}", RandomState::new().hash_one(std::process::id()));
-        let outgoing_listener =
-            UnixName::from_abstract_name(format!("{prefix}/hub")).and_then(|name| UnixListener::bind_addr(&name));
-        let outgoing_listener = outgoing_listener.map_err(Error::system("creating the engine's listening socket"))?;
-        outgoing_listener.set_nonblocking(true).map_err(Error::system("creating the engine's listening socket"))?;
+        let name_prefix = format!("netsplit-{:016x}", RandomState::new().hash_one(std::process::id()));
+        let outgoing_listener = UnixName::from_abstract_name(format!("{name_prefix}/hub"))
+            .and_then(|name| UnixListener::bind_addr(&name))
+            .and_then(|listener| listener.set_nonblocking(true).map(|()| listener))
+            .map_err(Error::system("creating the engine's listening socket"))?;
         let epoll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC).map_err(Error::system("calling epoll"))?;
         Ok(Sockets {
-            name_prefix: prefix,
+            name_prefix,
             outgoing_listener,
             epoll,
             has_new_watches: false,
@@ -183,9 +180,8 @@ impl Sockets {
         let end = self.accept_queues.get_mut(&listener_inode)?.pop_front()?;
         let connection = self.connections.get_mut(&end)?;
         connection.inode = inode;
-        if let Some(listening_socket) = self.by_inode.get(&listener_inode) {
-            let (node, family, options) =
-                (listening_socket.node, listening_socket.family, listening_socket.options.clone());
+        if let Some(&Socket { node, family, ref options, .. }) = self.by_inode.get(&listener_inode) {
+            let options = options.clone();
             self.receive_timeouts.extend(options.receive_timeout().map(|timeout| (inode, timeout)));
             let socket = Socket {
                 sequence_number: end,
@@ -251,7 +247,7 @@ impl Sockets {
             self.remove_connection(end);
         }
         self.by_inode.retain(|_, socket| socket.node != node);
-        self.loopback.remove_node(node);
+        self.loopback.active_nodes.remove(&node);
         self.powered_off_nodes.insert(node);
     }
 

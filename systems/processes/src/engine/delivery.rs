@@ -11,15 +11,13 @@ use nix::libc;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
-use crate::engine::memory::Memory;
-use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
-use crate::engine::{Engine, arch};
+use crate::engine::{Engine, Memory, ProcessId, ResumeAction, Thread, ThreadId, Wait};
 
 /// Kernel-internal error codes for an interrupted call, which programs never see. The kernel restarts the call if the
 /// handler has `SA_RESTART` (`ERESTARTSYS`), if there is no handler (`ERESTARTNOHAND`), or always (`ERESTARTNOINTR`).
 const ERESTARTSYS: i64 = 512;
 const ERESTARTNOHAND: i64 = 514;
-const ERESTARTNOINTR: i64 = 513;
+pub(crate) const ERESTARTNOINTR: i64 = 513;
 
 /// A thread's signal masks, as reported by `/proc/<tid>/status`.
 #[derive(Clone, Copy, Debug, Default)]
@@ -31,7 +29,7 @@ pub(crate) struct SignalStatus {
     blocked_mask: u64,
     ignored_mask: u64,
     /// The signals that have a handler.
-    pub(crate) caught_mask: u64,
+    caught_mask: u64,
     /// Whether the thread is a zombie or has exited.
     pub(crate) is_dead: bool,
 }
@@ -74,6 +72,11 @@ impl SignalStatus {
         self.ignored_mask & signal_bit(signal) != 0
     }
 
+    /// Returns whether the process has a handler for the signal.
+    pub(crate) fn catches(&self, signal: i32) -> bool {
+        self.caught_mask & signal_bit(signal) != 0
+    }
+
     /// Returns whether `signal` terminates the process.
     pub(crate) fn is_fatal(&self, signal: i32) -> bool {
         self.effective_mask() & !self.caught_mask & signal_bit(signal) != 0
@@ -106,7 +109,7 @@ impl Engine {
         let threads = self.tasks.thread_ids(|thread| thread.process == process);
         let (mut assigned_mask, mut pending_mask) = (0, 0);
         for thread_id in threads {
-            let thread = &self.tasks.threads[&thread_id];
+            let thread = &self.tasks[thread_id];
             let Some(signal_status) = SignalStatus::read(thread.tid) else { continue };
             pending_mask |= signal_status.pending_mask();
             let deliverable_mask = thread.awaited_signals
@@ -116,7 +119,7 @@ impl Engine {
             if received_mask != 0 {
                 assigned_mask |= received_mask;
                 self.interrupt_wait(thread_id, received_mask);
-                self.run_queue.prioritize(thread_id);
+                self.run_queue.priority_threads.push_back(thread_id);
             }
         }
         self.tasks.processes.entry(process).and_modify(|process| process.has_pending_signal = pending_mask != 0);
@@ -150,24 +153,24 @@ impl Engine {
 
     /// Writes the remaining time of an interrupted sleep to the call's `rem_address` argument.
     fn write_remaining_sleep(&self, thread_id: ThreadId) {
-        let Thread { tid, deadline, entry_registers: entry, .. } = &self.tasks.threads[&thread_id];
-        let (number, args) = arch::decode_syscall(entry);
-        let rem_address = match S::new(number as usize) {
+        let thread = &self.tasks[thread_id];
+        let (number, args) = thread.syscall();
+        let rem_address = match number {
             Some(S::nanosleep) => args[1],
             Some(S::clock_nanosleep) if args[1] & libc::TIMER_ABSTIME as u64 == 0 => args[3],
             _ => 0,
         };
-        let remaining = deadline.unwrap_or_default().saturating_sub(self.time.now());
+        let remaining = thread.deadline.unwrap_or_default().saturating_sub(self.time.now());
         if rem_address != 0 {
             // Ignore the error if the program passed a bad address.
-            let _ = Memory(*tid).write_timespec(rem_address, remaining);
+            let _ = Memory(thread.tid).write_timespec(rem_address, remaining);
         }
     }
 }
 
 /// Returns the error code that determines whether the thread's interrupted call is restarted. See `signal(7)`.
 fn restart_code(thread: &Thread) -> i64 {
-    match S::new(arch::decode_syscall(&thread.entry_registers).0 as usize) {
+    match thread.syscall().0 {
         Some(S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 | S::rt_sigtimedwait | S::connect) => Errno::EINTR as i64,
         Some(S::pause | S::poll | S::ppoll | S::select | S::pselect6) => ERESTARTNOHAND,
         _ if thread.deadline.is_some() => ERESTARTNOHAND,

@@ -1,7 +1,7 @@
 //! The socket pair on which programs pass copies of their [descriptors](super::descriptors) to the engine.
 
 use std::io::IoSlice;
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::rc::Rc;
 
 use nix::sys::socket::{AddressFamily, ControlMessage, MsgFlags, SockFlag, SockType, sendmsg, socketpair};
@@ -16,9 +16,10 @@ pub(crate) struct DescriptorChannel {
     // Each message is received before any thread runs again, so all programs can share one socket pair.
     receiver: OwnedFd,
     // Every program inherits this socket as `sys::CHANNEL_FD`.
-    sender: OwnedFd,
+    pub(crate) sender: OwnedFd,
+    /// Replaces a closed descriptor in a program's `poll` call.
     // The read end of a pipe whose write end is closed, so `poll` always reports `POLLHUP`.
-    always_ready: Rc<OwnedFd>,
+    pub(crate) always_ready: Rc<OwnedFd>,
 }
 
 impl DescriptorChannel {
@@ -29,11 +30,6 @@ impl DescriptorChannel {
             .map_err(Error::system("creating a socket pair"))?;
         let (always_ready, _) = std::io::pipe().map_err(Error::system("creating a pipe"))?;
         Ok(DescriptorChannel { receiver, sender, always_ready: Rc::new(always_ready.into()) })
-    }
-
-    /// Returns the socket that a new program must inherit.
-    pub(crate) fn sender(&self) -> RawFd {
-        self.sender.as_raw_fd()
     }
 
     /// Sends a descriptor, which a program must receive before any thread runs again.
@@ -54,11 +50,6 @@ impl DescriptorChannel {
     pub(crate) fn receive(&self) -> Result<Option<OwnedFd>, Error> {
         sys::receive_descriptor(self.receiver.as_fd())
             .map_err(Error::system("receiving a file descriptor from a program"))
-    }
-
-    /// Returns a descriptor that is always ready. It replaces a closed descriptor in a program's `poll` call.
-    pub(crate) fn always_ready(&self) -> Rc<OwnedFd> {
-        self.always_ready.clone()
     }
 
     /// Returns the device number that all sockets have on this host, or 0 if it cannot be read.

@@ -16,12 +16,13 @@ use std::rc::Rc;
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, fcntl};
 use nix::libc;
+use nix::sys::ptrace;
 use nix::unistd::{Pid, Whence, lseek};
+use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::calls::{Call, CallError};
-use crate::engine::sys::{self, CHANNEL_FD, ResumeMode};
-use crate::engine::{Engine, arch};
+use crate::engine::sys::{self, CHANNEL_FD, ResumeMode, StopReason};
+use crate::engine::{Call, CallResult, Engine, arch};
 
 /// Cached information about one of a program's file descriptors.
 #[derive(Clone, Debug)]
@@ -38,6 +39,20 @@ pub(crate) struct Descriptor {
     pub(crate) write_count: u32,
     /// Whether reads may bypass the engine. If the descriptor is not a file, writes may bypass it too.
     pub(crate) allows_direct: bool,
+}
+
+impl Descriptor {
+    pub(crate) fn new(kind: DescriptorKind, inode: u64) -> Descriptor {
+        Descriptor {
+            kind,
+            inode,
+            nonblocking: true,
+            eventfd_id: None,
+            engine_copy: None,
+            write_count: 0,
+            allows_direct: false,
+        }
+    }
 }
 
 /// A process's cached descriptors by number, with a flag that is set on every mutable access.
@@ -95,14 +110,13 @@ impl Engine {
         let (inode, device) = (metadata.ino(), metadata.rdev());
         let node = self.node(call);
         let is_output_pipe = || node.is_stdout_pipe(inode) || node.execs.is_output_pipe(inode);
-        let kind = match metadata.file_type() {
-            file_type if file_type.is_file() || file_type.is_dir() => DescriptorKind::File,
-            file_type if file_type.is_socket() => DescriptorKind::Socket,
-            file_type if file_type.is_fifo() && is_output_pipe() => DescriptorKind::StdoutPipe,
-            file_type if file_type.is_fifo() => DescriptorKind::Pipe,
-            file_type
-                if file_type.is_char_device() && (device == libc::makedev(1, 8) || device == libc::makedev(1, 9)) =>
-            {
+        let file_type = metadata.file_type();
+        let kind = match file_type {
+            _ if file_type.is_file() || file_type.is_dir() => DescriptorKind::File,
+            _ if file_type.is_socket() => DescriptorKind::Socket,
+            _ if file_type.is_fifo() && is_output_pipe() => DescriptorKind::StdoutPipe,
+            _ if file_type.is_fifo() => DescriptorKind::Pipe,
+            _ if file_type.is_char_device() && (device == libc::makedev(1, 8) || device == libc::makedev(1, 9)) => {
                 DescriptorKind::Random
             }
             _ => DescriptorKind::Other,
@@ -111,21 +125,18 @@ impl Engine {
         let fd_info = can_block.then(|| query_fd_info(call, fd, None)).transpose()?;
         let nonblocking = fd_info.as_ref().is_none_or(|fd_info| fd_info.flags & libc::O_NONBLOCK != 0);
         let eventfd_id = fd_info.and_then(|fd_info| fd_info.eventfd_id);
-        let descriptor = Descriptor {
-            kind,
-            inode,
-            nonblocking,
-            eventfd_id,
-            engine_copy: None,
-            write_count: 0,
-            allows_direct: false,
-        };
+        let descriptor = Descriptor { nonblocking, eventfd_id, ..Descriptor::new(kind, inode) };
         self.process(call).descriptors.insert(fd, descriptor.clone());
         Ok(descriptor)
     }
 
+    /// Returns the descriptor that a call names in its first argument, if the process has used it before.
+    pub(crate) fn cached_descriptor(&self, call: &Call) -> Option<&Descriptor> {
+        self.tasks[call.process].descriptors.get(&call.fd())
+    }
+
     /// Returns the engine's copy of a descriptor, fetching it from the program on first use.
-    pub(crate) fn copy_descriptor(&mut self, call: &Call, fd: i32) -> Result<Rc<OwnedFd>, CallError> {
+    pub(crate) fn copy_descriptor(&mut self, call: &Call, fd: i32) -> CallResult<Rc<OwnedFd>> {
         if let Some(copy) = self.descriptor(call, fd)?.engine_copy {
             return Ok(copy);
         }
@@ -138,7 +149,7 @@ impl Engine {
 
     /// Counts a write to a file, and returns the engine's copy of its descriptor if there is one. A copy is made once
     /// the file is written often enough, because querying a copy is faster than reading `/proc`.
-    pub(crate) fn copy_if_written_often(&mut self, call: &Call, fd: i32) -> Result<Option<Rc<OwnedFd>>, CallError> {
+    pub(crate) fn copy_if_written_often(&mut self, call: &Call, fd: i32) -> CallResult<Option<Rc<OwnedFd>>> {
         const MIN_WRITES_FOR_COPY: u32 = 8;
         let mut descriptor = self.descriptor(call, fd)?;
         if let Some(descriptor) = self.process(call).descriptors.get_mut(&fd) {
@@ -150,22 +161,22 @@ impl Engine {
         Ok(descriptor.engine_copy)
     }
 
-    fn fetch_descriptor_copy(&mut self, call: &Call, fd: i32) -> Result<OwnedFd, CallError> {
-        self.exchange_descriptor(call, syscalls::Sysno::sendmsg, fd)?;
+    fn fetch_descriptor_copy(&mut self, call: &Call, fd: i32) -> CallResult<OwnedFd> {
+        self.exchange_descriptor(call, S::sendmsg, fd)?;
         self.descriptor_channel.receive()?.ok_or_else(|| Errno::EMFILE.into())
     }
 
     /// Passes a descriptor to the program, and returns the number that it has there.
-    pub(crate) fn give_descriptor(&mut self, call: &Call, file: std::os::fd::BorrowedFd<'_>) -> Result<u64, CallError> {
+    pub(crate) fn give_descriptor(&mut self, call: &Call, file: std::os::fd::BorrowedFd<'_>) -> CallResult<u64> {
         self.descriptor_channel.send(file)?;
-        let fd_address = self.exchange_descriptor(call, syscalls::Sysno::recvmsg, -1)?;
+        let fd_address = self.exchange_descriptor(call, S::recvmsg, -1)?;
         u64::try_from(call.memory().read_u32(fd_address)? as i32).map_err(|_| Errno::EMFILE.into())
     }
 
     /// Makes the program send or receive a message with one descriptor, and returns the address of its number.
-    fn exchange_descriptor(&mut self, call: &Call, number: syscalls::Sysno, fd: i32) -> Result<u64, CallError> {
+    fn exchange_descriptor(&mut self, call: &Call, number: S, fd: i32) -> CallResult<u64> {
         // The scratch space holds a `msghdr`, its single `iovec`, one data byte and the `SCM_RIGHTS` control message.
-        let scratch_address = crate::engine::arch::CLOCK_PAGE_ADDRESS + 256;
+        let scratch_address = arch::CLOCK_PAGE_ADDRESS + 256;
         let msghdr_words = [0, 0, scratch_address + 56, 1, scratch_address + 80, 24, 0];
         let iovec_words = [scratch_address + 72, 1, 0];
         let control_words = [20, (libc::SOL_SOCKET as u64) | (libc::SCM_RIGHTS as u64) << 32, fd as u64];
@@ -180,42 +191,28 @@ impl Engine {
 
     /// Makes a thread that is stopped at system call entry execute another system call first, and returns that call's
     /// result. Afterward, the thread is stopped at the entry of its original call again.
-    pub(crate) fn inject_syscall(
-        &mut self,
-        call: &Call,
-        number: syscalls::Sysno,
-        arguments: &[u64],
-    ) -> Result<i64, CallError> {
+    pub(crate) fn inject_syscall(&mut self, call: &Call, number: S, arguments: &[u64]) -> CallResult<i64> {
         let map_error = || Error::system("injecting a system call into a program");
-        let set_registers = |registers| nix::sys::ptrace::setregs(call.tid, registers).map_err(map_error());
+        let set_registers = |registers| ptrace::setregs(call.tid, registers).map_err(map_error());
         let arguments = std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0));
         set_registers(call.replace_with(number, |args| *args = arguments))?;
-        self.run_until_stop(call, ResumeMode::UntilSyscallExit, sys::StopReason::SyscallExit)?;
-        let result = nix::sys::ptrace::getregs(call.tid).map_err(map_error())?.rax as i64;
+        self.run_until_stop(call, ResumeMode::UntilSyscallExit, StopReason::SyscallExit)?;
+        let result = ptrace::getregs(call.tid).map_err(map_error())?.rax as i64;
         set_registers(arch::repeat_syscall(&call.entry_registers))?;
-        self.run_until_stop(call, ResumeMode::Continue, sys::StopReason::Event(libc::PTRACE_EVENT_SECCOMP))?;
+        self.run_until_stop(call, ResumeMode::Continue, StopReason::Event(libc::PTRACE_EVENT_SECCOMP))?;
         set_registers(call.entry_registers)?;
         self.resend_postponed_signals(call);
         Ok(result)
     }
 
-    fn run_until_stop(
-        &mut self,
-        call: &Call,
-        resume_mode: ResumeMode,
-        expected_stop: sys::StopReason,
-    ) -> Result<(), CallError> {
-        sys::resume(call.tid, resume_mode, 0).map_err(Error::system("injecting a system call into a program"))?;
+    fn run_until_stop(&mut self, call: &Call, resume_mode: ResumeMode, expected_stop: StopReason) -> CallResult<()> {
         loop {
+            sys::resume(call.tid, resume_mode, 0).map_err(Error::system("injecting a system call into a program"))?;
             let (_, stop) = sys::wait(Some(call.tid)).map_err(Error::system("waiting for a program"))?;
             match stop {
                 stop if stop == expected_stop => return Ok(()),
                 // Defer the signal. It is sent again after the injected call.
-                sys::StopReason::Signal(_) => {
-                    self.postpone_signal(call);
-                    sys::resume(call.tid, resume_mode, 0)
-                        .map_err(Error::system("injecting a system call into a program"))?;
-                }
+                StopReason::Signal(_) => self.postpone_signal(call),
                 _ => return Err(self.died_in_call_error()),
             }
         }

@@ -12,10 +12,9 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
-use crate::engine::arch::Registers;
-use crate::engine::memory::Memory;
 use crate::engine::sys::{self, ResumeMode, StopReason};
 use crate::engine::taint::{DecodedInstruction, Taint};
+use crate::engine::{Memory, Registers};
 
 /// The proof gives up after this many instructions.
 const MAX_STEPS: usize = 2000;
@@ -64,13 +63,12 @@ struct LoopExplorer {
 /// Tries to prove that a stopped thread is in an endless loop. The thread's registers and memory are unchanged
 /// afterwards.
 pub(crate) fn prove_endless(tid: Pid, start_registers: Registers) -> Result<EndlessLoop, ProofError> {
-    let factory = InstructionInfoFactory::new();
     let mut explorer = LoopExplorer {
         tid,
         start_registers,
         undo_log: Vec::new(),
         steps_left: MAX_STEPS,
-        instruction_info_factory: factory,
+        instruction_info_factory: InstructionInfoFactory::new(),
     };
     let mut taint = Taint::default();
     let result = loop {
@@ -106,12 +104,12 @@ impl LoopExplorer {
             }
             taint.merge(&path.taint);
             taint.add_changed_registers(&self.start_registers, &path.registers);
-            taint.taint_addresses(self.changed_bytes());
+            taint.memory_addresses.extend(self.changed_bytes());
             let unique_locations = locations_visited_once(path.visited_locations);
-            common_locations = Some(
-                common_locations
-                    .map_or_else(|| unique_locations.clone(), |common_locations| &common_locations & &unique_locations),
-            );
+            common_locations = Some(match common_locations {
+                Some(locations) => &locations & &unique_locations,
+                None => unique_locations,
+            });
         }
         read_operands.retain(|&(address, size)| !taint.is_memory_tainted(address, size));
         Ok(EndlessLoop {

@@ -5,16 +5,13 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{self, Registers};
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
 use crate::engine::turn::{MAX_CALLS_PER_INSTANT, TIME_SLICE, ignore_esrch, try_read_registers};
+use crate::engine::{Action, Call, CallError, Engine, Registers, ResumeAction, Thread, ThreadId, Wait, arch};
 
 impl Engine {
     /// Handles a thread's stop at system call entry. Returns whether the thread can keep running.
     pub(super) fn handle_syscall_entry(&mut self, thread_id: ThreadId) -> Result<bool, Error> {
-        let Some(entry_registers) = try_read_registers(self.tasks.threads[&thread_id].tid)? else { return Ok(true) };
+        let Some(entry_registers) = try_read_registers(self.tasks[thread_id].tid)? else { return Ok(true) };
         self.charge_clock_polling(thread_id, &entry_registers);
         self.handle_syscall_with_registers(thread_id, entry_registers)
     }
@@ -27,7 +24,7 @@ impl Engine {
     ) -> Result<bool, Error> {
         let thread = self.thread(thread_id);
         (thread.entry_registers, thread.restart_code, thread.spin_inspection_count) = (entry_registers, None, 0);
-        if S::new(arch::decode_syscall(&entry_registers).0 as usize).is_none() {
+        if thread.syscall().0.is_none() {
             thread.resume_action = ResumeAction::Return(-(Errno::ENOSYS as i64));
             return Ok(true);
         }
@@ -102,21 +99,13 @@ impl Engine {
     }
 
     pub(crate) fn decode_call(&self, thread_id: ThreadId, entry_registers: Registers) -> Result<Call, Error> {
-        let thread = &self.tasks.threads[&thread_id];
+        let Thread { process, node, tid, .. } = self.tasks[thread_id];
         let (number, args) = arch::decode_syscall(&entry_registers);
         let Some(number) = S::new(number as usize) else {
-            let (node, program) = self.node_and_program_names(thread.process);
+            let (node, program) = self.node_and_program_names(process);
             return Err(Error::NotRepeatable { node, program, call: format!("system call {number}") });
         };
-        Ok(Call {
-            thread: thread_id,
-            process: thread.process,
-            node: thread.node,
-            tid: thread.tid,
-            number,
-            args,
-            entry_registers,
-        })
+        Ok(Call { thread: thread_id, process, node, tid, number, args, entry_registers })
     }
 
     /// Handles the exit stop of a system call whose result the engine post-processes.

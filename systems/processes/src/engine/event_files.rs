@@ -12,12 +12,10 @@ use nix::poll::PollFlags;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Call, CallError};
 use crate::engine::descriptors::{find_descriptors, read_fdinfo};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ProcessId, WatchedFd};
 use crate::engine::timers::TIMERFD_ID_BASE;
+use crate::engine::{Call, CallResult, Engine, ProcessId, WatchedFd};
 
 /// An eventfd that emulates a timerfd or a signalfd.
 #[derive(Clone, Debug)]
@@ -33,12 +31,7 @@ pub(crate) struct EventFile {
 
 impl Engine {
     /// Creates an event file in the calling process, and returns its descriptor.
-    pub(crate) fn create_event_file(
-        &mut self,
-        call: &Call,
-        flags: u64,
-        signal_mask: Option<u64>,
-    ) -> Result<i32, CallError> {
+    pub(crate) fn create_event_file(&mut self, call: &Call, flags: u64, signal_mask: Option<u64>) -> CallResult<i32> {
         let fd = self.run_syscall(call, S::eventfd2, &[0, flags])? as i32;
         let file = EventFile {
             eventfd_id: self.descriptor(call, fd)?.eventfd_id,
@@ -57,7 +50,7 @@ impl Engine {
         }
         let eventfd_id = self.descriptor(call, fd).ok()?.eventfd_id?;
         // Each process has its own owning descriptor for an inherited signalfd, so search the caller first.
-        let caller = (&call.process, &self.tasks.processes[&call.process]);
+        let caller = (&call.process, &self.tasks[call.process]);
         std::iter::once(caller).chain(&self.tasks.processes).find_map(|(&owner_id, process)| {
             let (&fd, file) = process.event_files.iter().find(|(_, file)| file.eventfd_id == Some(eventfd_id))?;
             Some((owner_id, fd, file.clone()))
@@ -87,7 +80,7 @@ impl Engine {
 
     /// Releases the event files that `execve` has closed.
     pub(crate) fn release_event_files_after_exec(&mut self, process: ProcessId) {
-        let pid = self.tasks.processes[&process].pid;
+        let pid = self.tasks[process].pid;
         self.release_event_files(process, |fd| read_fdinfo(pid, fd).is_err());
     }
 }

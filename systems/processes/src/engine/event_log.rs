@@ -3,8 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
-use crate::event::Event;
-use crate::program::NodeId;
+use crate::{Event, NodeId};
 
 /// Collects the events that [`Engine::run`](super::Engine::run) returns.
 #[derive(Debug, Default)]

@@ -11,17 +11,12 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::process::Stdio;
 
-use nix::fcntl::{FcntlArg, OFlag, fcntl};
-
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::console::Console;
 use crate::engine::start::start_error;
-use crate::engine::tasks::ProcessId;
-use crate::engine::transfer::{STDOUT_WRITE_COST, write_buffers};
+use crate::engine::transfer::{STDOUT_WRITE_COST, set_nonblocking, write_buffers};
+use crate::engine::{Action, Call, CallResult, Engine, ProcessId};
 use crate::exec::{ExecEnd, ExecId, ExecOutcome, InputFile, MAX_EXEC_STDERR_BYTES, MAX_EXEC_STDOUT_BYTES};
-use crate::program::{NodeId, Program};
+use crate::{Error, NodeId, Program};
 
 /// The maximum number of bytes that Linux transfers in one call. See `write(2)`.
 const MAX_WRITE_BYTES: u64 = 0x7fff_f000;
@@ -120,7 +115,7 @@ impl Engine {
     }
 
     /// Handles a write to the standard output or standard error of a command. `inode` identifies the pipe.
-    pub(crate) fn write_exec_output(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
+    pub(crate) fn write_exec_output(&mut self, call: &Call, inode: u64) -> CallResult {
         let node = &mut self.nodes[call.node.0];
         node.clock.charge_reads(STDOUT_WRITE_COST);
         let mut stream = node.execs.streams_mut().find(|stream| stream.inode == inode);
@@ -185,7 +180,7 @@ impl OutputStream {
     fn new(retention: Retention) -> io::Result<(OutputStream, OwnedFd)> {
         let (reader, writer) = io::pipe()?;
         let pipe = File::from(OwnedFd::from(reader));
-        fcntl(&pipe, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
+        set_nonblocking(&pipe, true)?;
         let inode = pipe.metadata()?.ino();
         Ok((OutputStream { pipe, inode, retention, bytes: VecDeque::new(), is_truncated: false }, writer.into()))
     }

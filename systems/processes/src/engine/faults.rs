@@ -2,10 +2,8 @@
 
 use std::net::Ipv4Addr;
 
-use crate::Error;
-use crate::engine::tasks::ProcessId;
-use crate::engine::{Engine, sys};
-use crate::program::NodeId;
+use crate::engine::{Engine, ProcessId, sys};
+use crate::{Error, NodeId};
 
 impl Engine {
     /// Kills every process on a node with `SIGKILL`. The node's files are unchanged, and its connections break.
@@ -22,7 +20,7 @@ impl Engine {
         if signal == nix::libc::SIGKILL {
             self.kill_process(main)?;
         } else {
-            sys::kill(self.tasks.processes[&main].pid, signal);
+            sys::kill(self.tasks[main].pid, signal);
             self.signals.mark_maybe_pending(main);
         }
         Ok(true)
@@ -46,7 +44,7 @@ impl Engine {
 
     fn kill_process(&mut self, id: ProcessId) -> Result<(), Error> {
         self.release_all_robust_mutexes(id);
-        let pid = self.tasks.processes[&id].pid;
+        let pid = self.tasks[id].pid;
         self.kill_all(|process| process.pid == pid)
     }
 

@@ -5,16 +5,13 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
 use crate::engine::approval::SyscallApproval;
-use crate::engine::arch::{self, Registers};
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, DescriptorKind, read_fdinfo};
+use crate::engine::descriptors::read_fdinfo;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
-use crate::engine::tasks::{ExitAction, Wait};
+use crate::engine::{Action, Call, CallResult, Descriptor, DescriptorKind, Engine, ExitAction, Registers, Wait, arch};
 
 impl Engine {
-    pub(crate) fn handle_fd_table_call(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_fd_table_call(&mut self, call: &Call) -> CallResult {
         let [fd, arg, ..] = call.args;
         match call.number {
             S::close => {
@@ -25,9 +22,7 @@ impl Engine {
             S::dup2 | S::dup3 => {
                 // A call that fails leaves its target open.
                 let is_event_file = self.process(call).event_files.contains_key(&call.int_arg(1));
-                if call.int_arg(0) != call.int_arg(1)
-                    && !(is_event_file && self.descriptor(call, call.int_arg(0)).is_err())
-                {
+                if call.int_arg(0) != call.int_arg(1) && !(is_event_file && self.descriptor(call, call.fd()).is_err()) {
                     self.forget_descriptor(call, arg as i32)?;
                 }
                 Ok(Action::PassToKernel)
@@ -58,7 +53,7 @@ impl Engine {
     }
 
     /// Closes a range of descriptors, or marks them close-on-exec, except for the engine's own.
-    fn close_range(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn close_range(&mut self, call: &Call) -> CallResult {
         let [first_fd, last_fd, flags] = [0, 1, 2].map(|index| call.args[index] as u32);
         if first_fd > last_fd || flags & !(libc::CLOSE_RANGE_UNSHARE | libc::CLOSE_RANGE_CLOEXEC) != 0 {
             return Err(Errno::EINVAL.into());
@@ -84,9 +79,8 @@ impl Engine {
 
     /// Handles a call that sets or clears `O_NONBLOCK`. The flag belongs to the open file, which other descriptors may
     /// share.
-    fn set_nonblocking(&mut self, call: &Call, enable: bool) -> Result<Action, CallError> {
-        let Descriptor { kind, inode, eventfd_id: event_id, nonblocking, .. } =
-            self.descriptor(call, call.int_arg(0))?;
+    fn set_nonblocking(&mut self, call: &Call, enable: bool) -> CallResult {
+        let Descriptor { kind, inode, eventfd_id, nonblocking, .. } = self.descriptor(call, call.fd())?;
         if nonblocking == enable
             || matches!(kind, DescriptorKind::File | DescriptorKind::Random | DescriptorKind::StdoutPipe)
         {
@@ -95,7 +89,7 @@ impl Engine {
         let mut related_fds = Vec::new();
         for (&id, process) in self.tasks.processes.iter().filter(|(_, process)| process.node == call.node) {
             let is_related = |descriptor: &Descriptor| {
-                (descriptor.kind, descriptor.inode, descriptor.eventfd_id) == (kind, inode, event_id)
+                (descriptor.kind, descriptor.inode, descriptor.eventfd_id) == (kind, inode, eventfd_id)
             };
             related_fds.extend(
                 process.descriptors.iter().filter(|(_, descriptor)| is_related(descriptor)).map(|(&fd, _)| (id, fd)),
@@ -120,7 +114,7 @@ impl Engine {
         Ok(result.map_or(Action::PassToKernel, Action::Return))
     }
 
-    fn handle_fcntl(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_fcntl(&mut self, call: &Call) -> CallResult {
         match call.int_arg(1) {
             libc::F_SETFL => self.set_nonblocking(call, call.int_arg(2) & libc::O_NONBLOCK != 0),
             libc::F_SETLKW | libc::F_OFD_SETLKW => {
@@ -134,7 +128,7 @@ impl Engine {
 
     /// Handles the `fcntl` commands that get or set the recipient of I/O signals. If the owner is a process group, only
     /// the calling process receives the signals.
-    fn handle_fcntl_owner(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_fcntl_owner(&mut self, call: &Call) -> CallResult {
         let (command, memory) = (call.int_arg(1), call.memory());
         if matches!(command, libc::F_GETOWN | F_GETOWN_EX) {
             return Ok(call.pass_then(translate_owner_pid));
@@ -142,12 +136,12 @@ impl Engine {
         let virtual_pid =
             if command == F_SETOWN_EX { memory.read_u32(call.args[2] + 4)? as i32 } else { call.int_arg(2) };
         let owner = if virtual_pid > 0 { self.tasks.find_process(call.node, virtual_pid)? } else { call.process };
-        self.signals.add_io_owner(owner);
-        let pid = self.tasks.processes[&owner].pid.as_raw() as u64;
+        self.signals.io_owners.insert(owner);
+        let pid = self.tasks[owner].pid.as_raw() as u64;
         Ok(call.pass_with_args(|args| (args[1], args[2]) = (libc::F_SETOWN as u64, pid)))
     }
 
-    fn handle_ioctl(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_ioctl(&mut self, call: &Call) -> CallResult {
         let request = call.args[1] as u32;
         if let Some(action) = self.handle_console_ioctl(call, u64::from(request))? {
             return Ok(action);
@@ -166,7 +160,7 @@ impl Engine {
                 if let Some(action) = self.handle_terminal_ioctl(call, request)? {
                     return Ok(action);
                 }
-                let inode = self.descriptor(call, call.int_arg(0))?.inode;
+                let inode = self.descriptor(call, call.fd())?.inode;
                 if request == libc::TIOCOUTQ && self.sockets.by_inode.contains_key(&inode) && !self.is_legacy() {
                     let unsent_bytes =
                         self.sockets.connection(inode).map_or(0, |connection| connection.in_flight_bytes);
@@ -185,35 +179,26 @@ impl Engine {
         call: &Call,
         exit_action: ExitAction,
         result: i64,
-    ) -> Result<Registers, CallError> {
+    ) -> CallResult<Registers> {
         let result = match exit_action {
-            ExitAction::Clone { child_virtual_tid: child, .. } => child.map_or(result, i64::from),
+            ExitAction::Clone { child_virtual_tid, .. } => child_virtual_tid.map_or(result, i64::from),
             ExitAction::SignalSent(process) => {
                 if result == 0 {
                     self.after_signal_sent(process)?;
                 }
                 result
             }
-            ExitAction::BlockingWrite { fd_copy: copy } => return self.finish_write_step(call, &copy, result),
-            ExitAction::Accept { listener_inode: listener, addrlen: addr_capacity } => {
-                self.finish_accept(call, listener, addr_capacity, result)?
+            ExitAction::BlockingWrite { fd_copy } => return self.finish_write_step(call, &fd_copy, result),
+            ExitAction::Accept { listener_inode, addrlen } => {
+                self.finish_accept(call, listener_inode, addrlen, result)?
             }
             ExitAction::OpenGenerated { inode } => {
                 if let Ok(fd @ 0..) = i32::try_from(result) {
-                    let descriptor = Descriptor {
-                        kind: DescriptorKind::File,
-                        inode,
-                        nonblocking: true,
-                        eventfd_id: None,
-                        engine_copy: None,
-                        write_count: 0,
-                        allows_direct: true,
-                    };
+                    let descriptor = Descriptor { allows_direct: true, ..Descriptor::new(DescriptorKind::File, inode) };
                     self.process(call).descriptors.insert(fd, descriptor);
                 }
                 result
             }
-            ExitAction::Stat { address } => self.finish_stat(call, address, result)?,
             ExitAction::Callback(callback) => callback(self, call, result)?,
             ExitAction::Lock if result == -(Errno::EAGAIN as i64) || result == -(Errno::EACCES as i64) => {
                 let retry_at = self.next_lock_attempt(call);
@@ -227,7 +212,7 @@ impl Engine {
 }
 
 /// Translates the owner's host PID to the virtual PID that the program knows.
-fn translate_owner_pid(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn translate_owner_pid(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if call.int_arg(1) == libc::F_GETOWN {
         return Ok(i64::from(engine.virtual_pid_for_host_pid(call.node, result as i32)));
     }

@@ -9,10 +9,7 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::memory::Memory;
-use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
+use crate::engine::{Action, Call, CallResult, Engine, Memory, ProcessId, ResumeAction, ThreadId, Wait};
 
 /// The location of a futex word.
 #[derive(Clone, Copy, Debug)]
@@ -23,8 +20,16 @@ pub(crate) struct FutexLocation {
     pub(crate) is_shared: bool,
 }
 
+impl FutexLocation {
+    /// Returns the futex that a `futex` call names in its first argument.
+    pub(crate) fn of(call: &Call) -> FutexLocation {
+        let is_shared = call.int_arg(1) & libc::FUTEX_PRIVATE_FLAG == 0;
+        FutexLocation { process: call.process, address: call.args[0], is_shared }
+    }
+}
+
 impl Engine {
-    pub(crate) fn handle_futex(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_futex(&mut self, call: &Call) -> CallResult {
         match call.number {
             S::sched_yield => {
                 // A thread that yields in a loop is waiting for another thread or for time to pass, so advance the
@@ -36,23 +41,21 @@ impl Engine {
             _ => {}
         }
         let [uaddr, op, val, val2, uaddr2, val3] = call.args;
-        let is_shared = op as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
+        let futex = FutexLocation::of(call);
         let val3_bits = val3 as u32;
         match op as i32 & libc::FUTEX_CMD_MASK {
-            libc::FUTEX_WAIT => self.wait_futex(call, is_shared, u32::MAX, false),
-            libc::FUTEX_WAIT_BITSET => self.wait_futex(call, is_shared, val3_bits, true),
-            libc::FUTEX_WAKE => Ok(Action::Return(self.wake_futex(call, uaddr, is_shared, val as i32, u32::MAX))),
-            libc::FUTEX_WAKE_BITSET => {
-                Ok(Action::Return(self.wake_futex(call, uaddr, is_shared, val as i32, val3_bits)))
-            }
+            libc::FUTEX_WAIT => self.wait_futex(call, u32::MAX, false),
+            libc::FUTEX_WAIT_BITSET => self.wait_futex(call, val3_bits, true),
+            libc::FUTEX_WAKE => Ok(Action::Return(self.wake_futex(futex, val as i32, u32::MAX))),
+            libc::FUTEX_WAKE_BITSET => Ok(Action::Return(self.wake_futex(futex, val as i32, val3_bits))),
             command @ (libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE) => {
                 if command == libc::FUTEX_CMP_REQUEUE && call.memory().read_u32(uaddr)? != val3_bits {
                     return Err(Errno::EAGAIN.into());
                 }
-                let woken_count = self.wake_futex(call, uaddr, is_shared, val as i32, u32::MAX);
-                Ok(Action::Return(woken_count + self.requeue_waiters(call, uaddr, is_shared, val2 as i32, uaddr2)))
+                let woken_count = self.wake_futex(futex, val as i32, u32::MAX);
+                Ok(Action::Return(woken_count + self.requeue_waiters(futex, val2 as i32, uaddr2)))
             }
-            libc::FUTEX_WAKE_OP => self.futex_wake_op(call, is_shared),
+            libc::FUTEX_WAKE_OP => self.futex_wake_op(call, futex),
             command @ (libc::FUTEX_LOCK_PI | libc::FUTEX_LOCK_PI2) => {
                 // `FUTEX_LOCK_PI` has no clock flag and always uses the wall clock.
                 let is_realtime = command == libc::FUTEX_LOCK_PI || op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
@@ -65,13 +68,7 @@ impl Engine {
         }
     }
 
-    fn wait_futex(
-        &mut self,
-        call: &Call,
-        is_shared: bool,
-        bitset: u32,
-        is_absolute: bool,
-    ) -> Result<Action, CallError> {
+    fn wait_futex(&mut self, call: &Call, bitset: u32, is_absolute: bool) -> CallResult {
         let [uaddr, op, val, ..] = call.args;
         let current_value = call.memory().read_u32(uaddr)?;
         if current_value != val as u32 {
@@ -79,11 +76,13 @@ impl Engine {
         }
         let is_realtime = op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
         let deadline = self.futex_deadline(call, is_absolute.then_some(is_realtime))?;
-        let wait_order = self.wait_queues.next_futex_ticket();
-        Ok(Action::Wait(
-            Wait::Futex { address: uaddr, is_shared, bitset, expected_value: current_value, wait_order },
-            deadline,
-        ))
+        Ok(Action::Wait(self.futex_wait(call, bitset, current_value), deadline))
+    }
+
+    /// Returns a wait for the call's futex, which is queued behind all earlier waits.
+    pub(crate) fn futex_wait(&mut self, call: &Call, bitset: u32, expected_value: u32) -> Wait {
+        let FutexLocation { address, is_shared, .. } = FutexLocation::of(call);
+        Wait::Futex { address, is_shared, bitset, expected_value, wait_order: self.wait_queues.next_futex_ticket() }
     }
 
     /// Returns the deadline of a futex wait, if it has one. With `absolute_realtime` set to `None`, the timeout is
@@ -101,32 +100,20 @@ impl Engine {
 
     /// Returns the threads that wait on a futex with a bitset that overlaps `mask`, in FIFO order.
     pub(crate) fn find_futex_waiters(&self, location: FutexLocation, mask: u32) -> Vec<ThreadId> {
-        let node = self.tasks.processes[&location.process].node;
+        let node = self.tasks[location.process].node;
         // Another process may have mapped the shared memory at a different address.
         let (min_address, max_address) =
             if location.is_shared { (0, u64::MAX) } else { (location.address, location.address) };
-        let candidates: Vec<(u64, ThreadId, FutexLocation)> = self
-            .wait_queues
-            .futex_waiters(min_address, max_address)
-            .filter_map(|id| Some((id, self.tasks.threads.get(&id).filter(|thread| thread.node == node)?)))
-            .filter_map(|(id, thread)| match thread.wait {
-                Some(Wait::Futex { address, bitset: waiter_bitset, wait_order: order, is_shared: shared, .. })
-                    if waiter_bitset & mask != 0 =>
-                {
-                    Some((order, id, FutexLocation { process: thread.process, address, is_shared: shared }))
-                }
-                _ => None,
-            })
-            .collect();
-        let mut waiters: Vec<(u64, ThreadId)> = Vec::new();
-        for (order, id, waiter_location) in candidates {
-            let is_same_futex = waiter_location.process == location.process
-                && waiter_location.address == location.address
-                || waiter_location.is_shared
-                    && location.is_shared
-                    && self.is_same_word(location, Memory(self.tasks.threads[&id].tid), waiter_location.address);
-            if is_same_futex {
-                waiters.push((order, id));
+        let mut waiters = Vec::new();
+        for id in self.wait_queues.futex_waiters(min_address, max_address) {
+            let Some(thread) = self.tasks.threads.get(&id).filter(|thread| thread.node == node) else { continue };
+            let Some(Wait::Futex { address, bitset, wait_order, is_shared, .. }) = thread.wait else { continue };
+            let is_same_futex = || {
+                thread.process == location.process && address == location.address
+                    || is_shared && location.is_shared && self.is_same_word(location, Memory(thread.tid), address)
+            };
+            if bitset & mask != 0 && is_same_futex() {
+                waiters.push((wait_order, id));
             }
         }
         waiters.sort_unstable();
@@ -162,27 +149,19 @@ impl Engine {
         sees_write(first_word, second_word).or_else(|_| sees_write(second_word, first_word)).unwrap_or(false)
     }
 
-    fn wake_futex(&mut self, call: &Call, address: u64, is_shared: bool, max_waiters: i32, bitset: u32) -> i64 {
-        let waiters = self.find_futex_waiters(FutexLocation { process: call.process, address, is_shared }, bitset);
+    fn wake_futex(&mut self, futex: FutexLocation, max_waiters: i32, bitset: u32) -> i64 {
+        let waiters = self.find_futex_waiters(futex, bitset);
         let waiters_to_wake = waiters.into_iter().take(usize::try_from(max_waiters).unwrap_or_default());
         waiters_to_wake.map(|id| self.wake(id, ResumeAction::Return(0))).count() as i64
     }
 
-    fn requeue_waiters(
-        &mut self,
-        call: &Call,
-        source_address: u64,
-        is_shared: bool,
-        max_waiters: i32,
-        target_address: u64,
-    ) -> i64 {
-        let waiters = self
-            .find_futex_waiters(FutexLocation { process: call.process, address: source_address, is_shared }, u32::MAX);
+    fn requeue_waiters(&mut self, source: FutexLocation, max_waiters: i32, target_address: u64) -> i64 {
+        let waiters = self.find_futex_waiters(source, u32::MAX);
         let mut requeued_count = 0;
         for id in waiters.into_iter().take(usize::try_from(max_waiters).unwrap_or_default()) {
             if let Some(Wait::Futex { address, .. }) = &mut self.thread(id).wait {
                 // The waiter may have mapped the memory at another address than the caller.
-                let target_address = address.wrapping_add(target_address.wrapping_sub(source_address));
+                let target_address = address.wrapping_add(target_address.wrapping_sub(source.address));
                 let old_address = std::mem::replace(address, target_address);
                 self.wait_queues.requeue_futex(id, old_address, target_address);
                 requeued_count += 1;
@@ -193,8 +172,8 @@ impl Engine {
 
     /// Implements `FUTEX_WAKE_OP`, which old C libraries use for condition variables. See futex(2) for the encoding of
     /// `val3`.
-    fn futex_wake_op(&mut self, call: &Call, is_shared: bool) -> Result<Action, CallError> {
-        let [uaddr, _, val, val2, uaddr2, val3] = call.args;
+    fn futex_wake_op(&mut self, call: &Call, futex: FutexLocation) -> CallResult {
+        let [_, _, val, val2, uaddr2, val3] = call.args;
         let sign_extend = |value: u64| (value as i32) << 20 >> 20;
         let (oparg, cmparg) = (sign_extend(val3 >> 12 & 0xfff), sign_extend(val3 & 0xfff));
         let oparg = if val3 >> 31 & 1 == 1 { 1 << (oparg & 31) } else { oparg };
@@ -217,9 +196,9 @@ impl Engine {
             5 => old_value >= cmparg,
             _ => return Err(Errno::ENOSYS.into()),
         };
-        let mut woken_count = self.wake_futex(call, uaddr, is_shared, val as i32, u32::MAX);
+        let mut woken_count = self.wake_futex(futex, val as i32, u32::MAX);
         if condition_holds {
-            woken_count += self.wake_futex(call, uaddr2, is_shared, val2 as i32, u32::MAX);
+            woken_count += self.wake_futex(FutexLocation { address: uaddr2, ..futex }, val2 as i32, u32::MAX);
         }
         Ok(Action::Return(woken_count))
     }

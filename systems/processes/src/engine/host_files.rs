@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Default)]
 pub(crate) struct HostFiles {
     // Only grows. A replay can differ if one of these files has changed.
-    paths_read: BTreeSet<PathBuf>,
+    pub(crate) paths_read: BTreeSet<PathBuf>,
     // Maps a library to its patched copy, or to `None` if programs use the original. Entries are never removed, so
     // the length of the map is a unique index for the next copy.
     patched_libraries: BTreeMap<PathBuf, Option<PathBuf>>,
@@ -36,11 +36,6 @@ impl HostFiles {
         if !self.paths_read.contains(path) {
             self.paths_read.insert(path.to_owned());
         }
-    }
-
-    /// Returns the recorded paths in sorted order.
-    pub(crate) fn paths_read(&self) -> impl Iterator<Item = &Path> {
-        self.paths_read.iter().map(PathBuf::as_path)
     }
 
     /// Returns the path of a library's patched copy, or `None` if programs use the original.

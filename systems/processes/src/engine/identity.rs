@@ -5,15 +5,13 @@ use nix::libc;
 use std::cell::OnceCell;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::{ExitAction, Process, ProcessId};
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Process, ProcessId};
 
 /// The UID and GID that all programs see, regardless of the real user. Some programs refuse to run as root, and some
 /// report their user.
 pub(crate) const VIRTUAL_UID: u32 = 1000;
 
-pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, CallError> {
+pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> CallResult {
     match call.number {
         S::getuid | S::geteuid | S::getgid | S::getegid | S::setfsuid | S::setfsgid => {
             Ok(Action::Return(i64::from(VIRTUAL_UID)))
@@ -45,15 +43,15 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
 }
 
 impl Engine {
-    pub(crate) fn handle_identity(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_identity(&mut self, call: &Call) -> CallResult {
         let caller = self.process(call);
         let (caller_pid, group) = (caller.virtual_pid, caller.pgid);
         let [arg0, arg1, arg2, arg3, ..] = call.args;
         self.check_scheduling_target(call)?;
         let result = match call.number {
             S::getpid => caller_pid,
-            S::gettid => self.tasks.threads[&call.thread].virtual_tid,
-            S::getppid => self.virtual_parent_pid(&self.tasks.processes[&call.process]),
+            S::gettid => self.tasks[call.thread].virtual_tid,
+            S::getppid => self.virtual_parent_pid(&self.tasks[call.process]),
             S::getpgrp => group,
             S::getpgid => self.process_by_pid(call, arg0 as i32)?.pgid,
             S::getsid => self.process_by_pid(call, arg0 as i32)?.session_id,
@@ -87,12 +85,10 @@ impl Engine {
             S::pidfd_open => {
                 let target = self.tasks.find_process(call.node, arg0 as i32);
                 let zombie_pid = self.process(call).zombie_children.get(&(arg0 as i32)).map(|zombie| zombie.pid);
-                let pid = zombie_pid.map_or_else(|| target.map(|id| self.tasks.processes[&id].pid), Ok)?;
+                let pid = zombie_pid.map_or_else(|| target.map(|id| self.tasks[id].pid), Ok)?;
                 return Ok(call.pass_with_args(|args| args[0] = pid.as_raw() as u64));
             }
-            S::set_tid_address => {
-                return Ok(call.pass_then(return_virtual_tid));
-            }
+            S::set_tid_address => return Ok(call.pass_then(return_virtual_tid)),
             S::prlimit64 => {
                 let target_pid = self.process_by_pid(call, arg0 as i32)?.pid.as_raw() as u64;
                 return Ok(call.pass_with_args(|args| args[0] = target_pid));
@@ -134,7 +130,7 @@ impl Engine {
 
     /// Passes a priority call to the kernel. Priorities do not affect the engine's scheduling, but programs can read
     /// back the value they set. Calls for a group or a user apply to the caller.
-    fn handle_priority(&self, call: &Call) -> Result<Action, CallError> {
+    fn handle_priority(&self, call: &Call) -> CallResult {
         let which_process = u64::from(matches!(call.number, S::ioprio_get | S::ioprio_set));
         let target_tid = match call.args {
             [which, who, ..] if which == which_process && who != 0 => {
@@ -148,7 +144,7 @@ impl Engine {
     /// Returns the process with this virtual PID on the caller's node. PID 0 means the caller.
     fn process_by_pid(&self, call: &Call, pid: i32) -> Result<&Process, Errno> {
         let id = if pid == 0 { call.process } else { self.tasks.find_process(call.node, pid)? };
-        Ok(&self.tasks.processes[&id])
+        Ok(&self.tasks[id])
     }
 
     fn handle_setsid(&mut self, call: &Call) -> Result<i32, Errno> {
@@ -185,51 +181,52 @@ impl Engine {
 
     /// Returns the names of a process's node and program, for error messages.
     pub(crate) fn node_and_program_names(&self, process: ProcessId) -> (String, String) {
-        let process = &self.tasks.processes[&process];
+        let process = &self.tasks[process];
         (self.nodes[process.node.0].machine.name.clone(), process.program_name.clone())
     }
 }
 
-fn return_virtual_tid(engine: &mut Engine, call: &Call, _: i64) -> Result<i64, CallError> {
+fn return_virtual_tid(engine: &mut Engine, call: &Call, _: i64) -> CallResult<i64> {
     Ok(i64::from(engine.tasks.threads.get(&call.thread).ok_or(Errno::ESRCH)?.virtual_tid))
 }
 
 fn clone_action(call: &Call, flags: u64, parent_tid: u64, child_tid: u64) -> Action {
     let has_flag = |flag: i32| flags & flag as u64 != 0;
-    let parent_tid = if has_flag(libc::CLONE_PARENT_SETTID) { parent_tid } else { 0 };
-    let child_tid = if has_flag(libc::CLONE_CHILD_SETTID) { child_tid } else { 0 };
+    let parent_tid_ptr = if has_flag(libc::CLONE_PARENT_SETTID) { parent_tid } else { 0 };
+    let child_tid_ptr = if has_flag(libc::CLONE_CHILD_SETTID) { child_tid } else { 0 };
     Action::PassToKernelThen(
         call.entry_registers,
         ExitAction::Clone {
             is_thread: has_flag(libc::CLONE_THREAD),
-            parent_tid_ptr: parent_tid,
-            child_tid_ptr: child_tid,
+            parent_tid_ptr,
+            child_tid_ptr,
             child_virtual_tid: None,
         },
     )
 }
 
 /// Handles `prctl`. Options that affect only the caller are passed to the kernel.
-pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> Result<Action, CallError> {
+pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> CallResult {
+    let process = engine.process(call);
     match call.int_arg(0) {
         libc::PR_SET_CHILD_SUBREAPER => {
-            engine.process(call).is_subreaper = call.args[1] != 0;
+            process.is_subreaper = call.args[1] != 0;
             Ok(Action::PassToKernel)
         }
         // Only record this setting, because the engine must be able to read every program's memory.
         libc::PR_SET_DUMPABLE => {
-            engine.process(call).restrictions.is_undumpable = call.args[1] == 0;
+            process.restrictions.is_undumpable = call.args[1] == 0;
             Ok(Action::Return(0))
         }
         // `no_new_privs` is already set for all programs, so that the engine can run unprivileged.
         libc::PR_SET_NO_NEW_PRIVS if call.args[1] == 1 => {
-            engine.process(call).restrictions.no_new_privs = true;
+            process.restrictions.no_new_privs = true;
             Ok(Action::Return(0))
         }
-        libc::PR_GET_NO_NEW_PRIVS => Ok(Action::Return(i64::from(engine.process(call).restrictions.no_new_privs))),
+        libc::PR_GET_NO_NEW_PRIVS => Ok(Action::Return(i64::from(process.restrictions.no_new_privs))),
         libc::PR_SET_SECCOMP => engine.handle_seccomp(call),
-        libc::PR_GET_SECCOMP => Ok(Action::Return(2 * i64::from(engine.process(call).restrictions.has_seccomp_filter))),
-        libc::PR_GET_DUMPABLE => Ok(Action::Return(i64::from(!engine.process(call).restrictions.is_undumpable))),
+        libc::PR_GET_SECCOMP => Ok(Action::Return(2 * i64::from(process.restrictions.has_seccomp_filter))),
+        libc::PR_GET_DUMPABLE => Ok(Action::Return(i64::from(!process.restrictions.is_undumpable))),
         libc::PR_GET_TSC => {
             call.memory().write(call.args[1], &libc::PR_TSC_ENABLE.to_le_bytes())?;
             Ok(Action::Return(0))
@@ -239,7 +236,7 @@ pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> Result<Action, C
         libc::PR_CAP_AMBIENT if call.int_arg(1) == libc::PR_CAP_AMBIENT_RAISE => Err(Errno::EPERM.into()),
         libc::PR_SET_TSC | libc::PR_CAP_AMBIENT => Ok(Action::Return(0)),
         libc::PR_SET_NAME => {
-            engine.process(call).comm_name = OnceCell::new();
+            process.comm_name = OnceCell::new();
             Ok(Action::PassToKernel)
         }
         _ => Ok(Action::PassToKernel),

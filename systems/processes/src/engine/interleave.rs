@@ -11,19 +11,17 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use self::SchedulingChange::{Delay, SingleStep, Yield};
 use nix::libc;
 use nix::sys::ptrace;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
-use crate::engine::calls::Call;
 use crate::engine::program_code::ProgramCode;
-use crate::engine::tasks::{ResumeAction, Thread, ThreadId, Wait};
-use crate::program::NodeId;
+use crate::engine::random::node_rng;
+use crate::engine::{Call, Engine, Registers, ResumeAction, Thread, ThreadId, Wait};
+use crate::{Error, NodeId};
 
 /// The range of the average number of system calls between two scheduling changes, as powers of two.
 const CHANGE_INTERVAL_LOG2_RANGE: [u32; 2] = [1, 10];
@@ -82,18 +80,17 @@ enum SchedulingChange {
 
 impl Interleaving {
     fn new(seed: u64, node: NodeId) -> Interleaving {
-        let mut rng = crate::engine::random::node_rng(seed, node.0, u64::MAX - 1);
-        let change_interval_log2 = CHANGE_INTERVAL_LOG2_RANGE[0]
-            + rng.next_u32() % (CHANGE_INTERVAL_LOG2_RANGE[1] - CHANGE_INTERVAL_LOG2_RANGE[0] + 1);
-        let (priorities, stepped_threads) = Default::default();
+        let mut rng = node_rng(seed, node.0, u64::MAX - 1);
+        let [min_log2, max_log2] = CHANGE_INTERVAL_LOG2_RANGE;
+        let change_interval_log2 = min_log2 + rng.next_u32() % (max_log2 - min_log2 + 1);
         let calls_until_change = rng.next_u32() % (2 << change_interval_log2);
         Interleaving {
             rng,
-            priorities,
+            priorities: BTreeMap::new(),
             lowest_priority: 0,
             change_interval_log2,
             calls_until_change,
-            stepped_threads,
+            stepped_threads: BTreeMap::new(),
             steps_left: MAX_STEPS_PER_NODE,
             delay_count: 0,
         }
@@ -119,7 +116,7 @@ impl Interleaving {
     /// where threads start and synchronize.
     fn next_change(&mut self, syscall: S) -> Option<SchedulingChange> {
         if matches!(syscall, S::clone | S::clone3) && self.random_below(4) > 0 {
-            return Some(SchedulingChange::SingleStep);
+            return Some(SingleStep);
         }
         if syscall != S::futex || self.random_below(4) > 0 {
             if self.calls_until_change > 0 {
@@ -129,9 +126,9 @@ impl Interleaving {
             self.calls_until_change = self.random_below(2 << self.change_interval_log2);
         }
         Some(match self.random_below(4) {
-            0 => SchedulingChange::Yield,
-            1 => SchedulingChange::Delay,
-            _ => SchedulingChange::SingleStep,
+            0 => Yield,
+            1 => Delay,
+            _ => SingleStep,
         })
     }
 
@@ -150,8 +147,9 @@ impl Interleaving {
     fn record_step(&mut self, thread: ThreadId) -> bool {
         let next_delay_gap = self.random_log_uniform(MAX_DELAY_GAP_LOG2);
         let Some(stepped_thread) = self.stepped_threads.get_mut(&thread) else { return false };
-        (self.steps_left, stepped_thread.steps_left, stepped_thread.steps_until_delay) =
-            (self.steps_left - 1, stepped_thread.steps_left - 1, stepped_thread.steps_until_delay - 1);
+        self.steps_left -= 1;
+        stepped_thread.steps_left -= 1;
+        stepped_thread.steps_until_delay -= 1;
         let should_delay = stepped_thread.steps_until_delay == 0;
         if should_delay {
             stepped_thread.steps_until_delay = next_delay_gap;
@@ -192,12 +190,12 @@ impl Engine {
     /// Returns the thread to run in place of `scheduled_thread`, which is the highest-priority runnable thread on the
     /// same node. Returns `scheduled_thread` if interleaving is off.
     pub(crate) fn pick_interleaved_thread(&mut self, scheduled_thread: ThreadId) -> Result<ThreadId, Error> {
-        let node = self.tasks.threads[&scheduled_thread].node;
+        let node = self.tasks[scheduled_thread].node;
         if self.nodes[node.0].interleaving.is_none() {
             return Ok(scheduled_thread);
         }
         let runnable_threads: Vec<ThreadId> =
-            self.run_queue.iter().filter(|&id| self.tasks.threads[&id].node == node && self.may_run(id)).collect();
+            self.run_queue.iter().filter(|&id| self.tasks[id].node == node && self.may_run(id)).collect();
         let mut threads_to_step = Vec::new();
         let Some(interleaving) = &mut self.nodes[node.0].interleaving else { return Ok(scheduled_thread) };
         for &id in &runnable_threads {
@@ -218,7 +216,7 @@ impl Engine {
     /// Sets a breakpoint at a new thread's start function, because many threads do all their work without a system
     /// call.
     fn step_from_thread_start(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { tid, process, .. } = self.tasks.threads[&id];
+        let Thread { tid, process, .. } = self.tasks[id];
         let Ok(registers) = ptrace::getregs(tid) else { return Ok(()) };
         match ProgramCode::from_tid(tid).thread_entry_point(tid, &registers) {
             Some(start_address) => self.try_set_breakpoint(process, tid, start_address),
@@ -228,7 +226,7 @@ impl Engine {
 
     /// Lowers the priority of a thread that is spinning, so that the threads it waits for run first.
     pub(crate) fn deprioritize_thread(&mut self, id: ThreadId) {
-        let node = self.tasks.threads[&id].node;
+        let node = self.tasks[id].node;
         if let Some(interleaving) = &mut self.nodes[node.0].interleaving {
             interleaving.deprioritize(id);
         }
@@ -243,19 +241,19 @@ impl Engine {
         let Some(interleaving) = &mut self.nodes[call.node.0].interleaving else { return Ok(false) };
         match interleaving.next_change(call.number) {
             None => Ok(false),
-            Some(SchedulingChange::Yield) => {
+            Some(Yield) => {
                 interleaving.deprioritize(call.thread);
                 self.thread(call.thread).resume_action = ResumeAction::HandleAgain;
                 Ok(true)
             }
-            Some(SchedulingChange::Delay) => {
+            Some(Delay) => {
                 let deadline = self.time.now() + interleaving.next_delay();
                 self.block_thread(call.thread, Wait::Throttled, Some(deadline));
                 Ok(true)
             }
             // A forked child would inherit the breakpoint and be killed by it.
-            Some(SchedulingChange::SingleStep) if is_fork_or_exec(call) => Ok(false),
-            Some(SchedulingChange::SingleStep) => {
+            Some(SingleStep) if is_fork_or_exec(call) => Ok(false),
+            Some(SingleStep) => {
                 let frame_index = interleaving.random_below(4) as usize;
                 let return_addresses =
                     ProgramCode::from_tid(call.tid).return_addresses(call.tid, call.entry_registers.rsp);
@@ -269,14 +267,14 @@ impl Engine {
 
     /// Returns whether a thread is being single-stepped.
     pub(crate) fn is_single_stepping(&self, id: ThreadId) -> bool {
-        let interleaving = self.nodes[self.tasks.threads[&id].node.0].interleaving.as_ref();
+        let interleaving = self.nodes[self.tasks[id].node.0].interleaving.as_ref();
         interleaving.is_some_and(|interleaving| interleaving.stepped_threads.contains_key(&id))
     }
 
     /// Handles a `SIGTRAP`. Returns whether the thread can keep running, or `None` if the program caused the trap
     /// itself.
     pub(crate) fn handle_interleaving_trap(&mut self, id: ThreadId) -> Result<Option<bool>, Error> {
-        let Thread { node, tid, .. } = self.tasks.threads[&id];
+        let Thread { node, tid, .. } = self.tasks[id];
         if self.nodes[node.0].interleaving.is_none() {
             return Ok(None);
         }
@@ -297,7 +295,7 @@ impl Engine {
         let deadline = self.time.now() + interleaving.next_delay();
         // Single-step any other thread that reaches this address during the delay, because races appear when two
         // threads are in the same code.
-        self.set_breakpoint(self.tasks.threads[&id].process, tid, registers.rip)?;
+        self.set_breakpoint(self.tasks[id].process, tid, registers.rip)?;
         self.block_thread(id, Wait::Retry, Some(deadline));
         Ok(Some(false))
     }
@@ -310,7 +308,7 @@ impl Engine {
         registers: &Registers,
         code: &ProgramCode,
     ) -> Result<bool, Error> {
-        let Thread { node, tid, process, .. } = self.tasks.threads[&id];
+        let Thread { node, tid, process, .. } = self.tasks[id];
         if let Some(&address) = code.return_addresses(tid, registers.rsp).first() {
             self.try_set_breakpoint(process, tid, address)?;
         }

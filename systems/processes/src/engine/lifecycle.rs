@@ -6,16 +6,14 @@ use std::fs;
 use nix::libc;
 use nix::unistd::Pid;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::Call;
 use crate::engine::delivery::SignalStatus;
 use crate::engine::direct_calls::CallSites;
-use crate::engine::memory::Memory;
 use crate::engine::sys::{self, Exit, ResumeMode, StopReason};
-use crate::engine::tasks::{ExitAction, Process, ProcessId, ResumeAction, Thread, ThreadId, Wait, Zombie};
-use crate::engine::turn::{event_tid, ignore_esrch};
-use crate::event::Event;
+use crate::engine::tasks::Zombie;
+use crate::engine::timers::TIMERFD_ID_BASE;
+use crate::engine::turn::{event_tid, ignore_esrch, resume_past_interrupts};
+use crate::engine::{Call, Engine, ExitAction, Memory, Process, ProcessId, ResumeAction, Thread, ThreadId, Wait};
+use crate::{Error, Event};
 
 impl Engine {
     /// Handles a ptrace event stop for clone, fork, vfork or exec. Returns whether the thread can keep running.
@@ -34,12 +32,10 @@ impl Engine {
 
     /// Registers the thread or process that thread `id` has just created, and returns the new thread's process.
     fn register_child(&mut self, id: ThreadId) -> Result<ProcessId, Error> {
-        let parent = &self.tasks.threads[&id];
-        let (tid, node, parent_process, entry_registers) =
-            (parent.tid, parent.node, parent.process, parent.entry_registers);
+        let Thread { tid, node, process: parent_process, entry_registers, .. } = self.tasks[id];
         let child_tid = event_tid(tid)?;
         // The child's initial stop may have been reported before the parent's event.
-        if !self.tasks.take_early_stop(child_tid) {
+        if !self.tasks.early_stops.remove(&child_tid) {
             sys::wait(Some(child_tid)).map_err(Error::system("waiting for a new thread"))?;
         }
         let new_thread_id = self.tasks.allocate_id();
@@ -62,7 +58,7 @@ impl Engine {
         }
         let process = if creates_thread { parent_process } else { ProcessId(new_thread_id.0) };
         if !creates_thread {
-            let parent = &self.tasks.processes[&parent_process];
+            let parent = &self.tasks[parent_process];
             self.watchdog.watch(child_tid, node, &parent.program_name);
             let child_process = parent.new_child(
                 parent_process,
@@ -81,33 +77,27 @@ impl Engine {
     /// Handles `execve` by a non-leader thread. The calling thread takes over the leader's thread ID, and the old
     /// leader disappears.
     pub(crate) fn replace_leader(&mut self, id: ThreadId, leader: ThreadId) {
-        let Some(Thread { tid, virtual_tid: leader_virtual_tid, .. }) = self.remove_exited_thread(leader) else {
-            return;
-        };
-        self.tasks.renumber_thread(id, tid, leader_virtual_tid);
+        if let Some(Thread { tid, virtual_tid, .. }) = self.remove_exited_thread(leader) {
+            self.tasks.renumber_thread(id, tid, virtual_tid);
+        }
     }
 
     /// Resets the per-program state of a process after `execve`, and prepares the new program to run.
     fn handle_exec_event(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { tid, process, .. } = self.tasks.threads[&id];
+        let Thread { tid, process, .. } = self.tasks[id];
         let process_state = self.tasks.process_mut(process);
         process_state.descriptors.clear();
         process_state.call_sites = CallSites::default();
         process_state.comm_name = OnceCell::new();
         process_state.spin_loops.clear();
-        process_state.timers.retain(|timer_id, _| !(0..crate::engine::timers::TIMERFD_ID_BASE).contains(timer_id));
+        process_state.timers.retain(|timer_id, _| !(0..TIMERFD_ID_BASE).contains(timer_id));
         if let Ok(program) = fs::read_link(format!("/proc/{tid}/exe")) {
             self.host_files.record_read(&program);
             process_state.program_name = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
         }
         let thread = self.thread(id);
         (thread.exit_action, thread.breakpoint_count) = (None, 0);
-        ignore_esrch(sys::resume(tid, ResumeMode::UntilSyscallExit, 0))?;
-        while let (_, StopReason::Signal(libc::SIGSTOP)) =
-            sys::wait(Some(tid)).map_err(Error::system("waiting for a program"))?
-        {
-            ignore_esrch(sys::resume(tid, ResumeMode::UntilSyscallExit, 0))?;
-        }
+        resume_past_interrupts(tid, ResumeMode::UntilSyscallExit, Some(tid))?;
         self.release_event_files_after_exec(process);
         self.prepare_loaded_program(id)?;
         self.resume_vfork_parents(process);
@@ -116,10 +106,7 @@ impl Engine {
 
     /// Resumes the threads that are suspended in `vfork` waiting for `process`.
     fn resume_vfork_parents(&mut self, process: ProcessId) {
-        self.wake_all(
-            ResumeAction::Resume,
-            |thread| matches!(thread.wait, Some(Wait::VforkChild(child)) if child == process),
-        );
+        self.wake_all(ResumeAction::Resume, |thread| thread.awaits_vfork_child(process));
     }
 
     /// Handles `exit` by a thread group leader while other threads keep running. The kernel reports the leader's exit
@@ -140,7 +127,7 @@ impl Engine {
         let Some(thread) = self.remove_exited_thread(id) else { return Ok(()) };
         let siblings = self.tasks.thread_ids(|sibling| sibling.process == thread.process);
         if thread.exited_alone()
-            && siblings.iter().any(|&id| self.tasks.threads[&id].wait.is_some() || self.run_queue.contains(id))
+            && siblings.iter().any(|&id| self.tasks[id].wait.is_some() || self.run_queue.contains(id))
         {
             self.wake_joiners(thread.process);
             return Ok(());
@@ -153,13 +140,13 @@ impl Engine {
     /// Waits for the remaining threads of a dying process, and removes them. Returns the status of the last thread.
     fn reap_threads(&mut self, process: ProcessId) -> Result<Option<Exit>, Error> {
         // The kernel reports the leader's exit only after all other threads have been reaped.
-        let leader = self.tasks.processes[&process].pid;
+        let leader = self.tasks[process].pid;
         let mut threads = self.tasks.thread_ids(|thread| thread.process == process);
-        threads.sort_by_key(|id| self.tasks.threads[id].tid == leader);
+        threads.sort_by_key(|id| self.tasks[*id].tid == leader);
 
         let mut exit = None;
         for id in threads {
-            exit = Some(wait_for_exit(self.tasks.threads[&id].tid)?);
+            exit = Some(wait_for_exit(self.tasks[id].tid)?);
             self.remove_exited_thread(id);
         }
         Ok(exit)
@@ -175,7 +162,7 @@ impl Engine {
         node.exited_pids.insert(process.pid.as_raw(), process.virtual_pid);
         node.needs_readiness_check = true;
         node.execs.record_exit(id, exit.status());
-        self.signals.remove_io_owner(id);
+        self.signals.io_owners.remove(&id);
         self.resume_vfork_parents(id);
         self.reparent_children(id, &process);
         // A parent that ignores `SIGCHLD` has no zombie children.
@@ -198,15 +185,14 @@ impl Engine {
     /// Reparents the live and zombie children of an exited process to the nearest subreaper, if there is one.
     fn reparent_children(&mut self, id: ProcessId, process: &Process) {
         let mut subreaper = process.parent;
-        while let Some(ancestor) = subreaper.filter(|ancestor| !self.tasks.processes[ancestor].is_subreaper) {
-            subreaper = self.tasks.processes[&ancestor].parent;
+        while let Some(ancestor) = subreaper.filter(|ancestor| !self.tasks[*ancestor].is_subreaper) {
+            subreaper = self.tasks[ancestor].parent;
         }
         for orphan in self.tasks.processes.values_mut().filter(|child| child.parent == Some(id)) {
             orphan.parent = subreaper;
         }
         if let Some(subreaper) = subreaper {
-            let subreaper_state = self.tasks.process_mut(subreaper);
-            subreaper_state.zombie_children.extend(process.zombie_children.clone());
+            self.tasks.process_mut(subreaper).zombie_children.extend(process.zombie_children.clone());
             self.wake_waiting_parent(subreaper);
         }
     }
@@ -234,7 +220,7 @@ impl Engine {
     pub(crate) fn kill_all(&mut self, should_kill: impl Fn(&Process) -> bool) -> Result<(), Error> {
         let victims = self.tasks.process_ids(should_kill);
         for id in &victims {
-            sys::kill(self.tasks.processes[id].pid, libc::SIGKILL);
+            sys::kill(self.tasks[*id].pid, libc::SIGKILL);
         }
         for id in victims {
             self.reap_threads(id)?;

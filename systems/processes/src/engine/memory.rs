@@ -104,3 +104,8 @@ impl Memory {
         self.write_words(address, &[time.as_secs(), u64::from(time.subsec_micros())])
     }
 }
+
+/// Splits bytes into little-endian words, and ignores an incomplete word at the end.
+pub(crate) fn u64_words(bytes: &[u8]) -> impl Iterator<Item = u64> {
+    bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes)
+}

@@ -5,12 +5,11 @@
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, Write};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use nix::libc;
 
-use crate::engine::node::Node;
+use crate::engine::Node;
 
 impl Node {
     /// Creates a file, or replaces it. `directory` is a logical path directly below `/dev/shm`.
@@ -40,7 +39,7 @@ impl Node {
     /// Records a file that the engine has created. The host may have reused the inode of a deleted file.
     pub(crate) fn record_engine_file(&mut self, metadata: &Metadata) {
         let wall_time = self.clock.read(libc::CLOCK_REALTIME);
-        self.disk.record_durable_file(metadata.dev(), metadata.ino(), wall_time);
+        self.disk.record_durable_file(metadata, wall_time);
     }
 
     fn real_memory_directory(&self, directory: &Path) -> PathBuf {

@@ -45,6 +45,8 @@
 //! | Logging the system calls of a node | `strace` |
 //! | Architecture-specific code | `arch` |
 //! | All `unsafe` code | `sys` |
+//!
+//! The modules import the types that most of them share, such as [`Call`] and [`Thread`], from this module.
 
 mod approval;
 mod arch;
@@ -136,27 +138,30 @@ use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::Error;
+use crate::engine::arch::Registers;
 use crate::engine::breakpoints::Breakpoints;
-use crate::engine::calls::{Call, CallError};
+use crate::engine::calls::{Action, Call, CallError, CallResult};
 use crate::engine::captured_file::CapturedFile;
 use crate::engine::clock::Clock;
 use crate::engine::clock_polling::ClockPolling;
 use crate::engine::connections::Sockets;
 use crate::engine::cpu_affinity::CpuPin;
 use crate::engine::descriptor_channel::DescriptorChannel;
+use crate::engine::descriptors::{Descriptor, DescriptorKind};
 use crate::engine::dispatch::Handler;
 use crate::engine::event_log::EventLog;
 use crate::engine::host_files::HostFiles;
+use crate::engine::memory::Memory;
 use crate::engine::node::Node;
 use crate::engine::output_counters::OutputCounters;
 use crate::engine::portable::host_identity::HostIdentities;
+use crate::engine::revision::Revision;
 use crate::engine::run_queue::RunQueue;
 use crate::engine::signal_queues::SignalQueues;
 #[cfg(test)]
 pub(crate) use crate::engine::sys::stop_thread;
 use crate::engine::task_table::TaskTable;
-use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
+use crate::engine::tasks::{ExitAction, Process, ProcessId, ResumeAction, Thread, ThreadId, Wait, WatchedFd};
 use crate::engine::timeline::Timeline;
 use crate::engine::vdso::Vdso;
 use crate::engine::vfs::FileSystem;
@@ -164,7 +169,7 @@ use crate::engine::wait_queues::WaitQueues;
 use crate::engine::watchdog::Watchdog;
 #[cfg(doc)]
 use crate::event::Event;
-use crate::program::{Bounds, Machine, NodeId};
+use crate::{Bounds, Error, Machine, NodeId};
 
 /// A cluster of real programs that the caller steps through virtual time.
 ///
@@ -183,17 +188,17 @@ use crate::program::{Bounds, Machine, NodeId};
 pub struct Engine {
     // The configuration of the run.
     /// The seed from which every random choice is derived.
-    pub(crate) seed: u64,
+    seed: u64,
     /// The directory that contains the files of all nodes. The path is canonical, so it can be compared with the
     /// targets of the links in `/proc`.
-    pub(crate) dir: PathBuf,
+    dir: PathBuf,
     /// The resource limits. A program that exceeds a limit ends the run.
     pub(crate) limits: Bounds,
     /// Whether direct calls are disabled, so that every system call traps. Tests use this as a baseline.
     pub(crate) direct_calls_disabled: bool,
     /// Whether [`Engine::hide_host_details`] was called.
     hides_host_details: bool,
-    revision: revision::Revision,
+    revision: Revision,
     /// The system call handlers, indexed by system call number.
     handlers: Vec<Option<Handler>>,
     /// The environment variables that are added to every program.
@@ -210,7 +215,7 @@ pub struct Engine {
     run_queue: RunQueue,
     wait_queues: WaitQueues,
     pub(crate) signals: SignalQueues,
-    pub(crate) sockets: Sockets,
+    sockets: Sockets,
     descriptor_channel: DescriptorChannel,
     host_files: HostFiles,
     host_identities: HostIdentities,
@@ -239,14 +244,14 @@ impl Engine {
             limits: bounds,
             direct_calls_disabled: false,
             hides_host_details: false,
-            revision: revision::Revision::Format9,
-            handlers: crate::engine::dispatch::build_handler_table(),
+            revision: Revision::Format9,
+            handlers: dispatch::build_handler_table(),
             variables: Vec::new(),
             time: Timeline::new(),
             clock_polling: ClockPolling::default(),
             nodes: Vec::new(),
             tasks: TaskTable::default(),
-            run_queue: RunQueue::new(),
+            run_queue: RunQueue::default(),
             wait_queues: WaitQueues::default(),
             signals: SignalQueues::default(),
             descriptor_channel: DescriptorChannel::new()?,
@@ -273,11 +278,11 @@ impl Engine {
         let mut files =
             FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
         files.hides_host_details = self.hides_host_details;
-        let mut rng = crate::engine::random::node_rng(self.seed, node.0, u64::MAX);
-        let clock = Clock::new(&mut rng, self.time.start_date())?;
+        let mut rng = random::node_rng(self.seed, node.0, u64::MAX);
+        let clock = Clock::new(&mut rng, self.time.start_date)?;
         self.clock_polling.configure(&clock);
         let mut new_node = Node::new(machine, dir, files, clock, rng);
-        new_node.disk.inodes.start_date = self.time.start_date();
+        new_node.disk.inodes.start_date = self.time.start_date;
         self.nodes.push(new_node);
         Ok(node)
     }
@@ -287,7 +292,7 @@ impl Engine {
     ///
     /// Call this before starting any program. Two runs are identical only if they use the same date.
     pub fn set_date(&mut self, since_epoch: Duration) {
-        self.time.set_date(since_epoch);
+        self.time.start_date = since_epoch;
         for node in &mut self.nodes {
             node.clock.set_date(since_epoch);
             node.disk.inodes.start_date = since_epoch;

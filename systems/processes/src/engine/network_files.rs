@@ -4,11 +4,10 @@
 use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 
-use crate::engine::Engine;
-use crate::engine::calls::Call;
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::sockets::addresses::IpFamily;
 use crate::engine::sockets::ports::{Socket, SocketState};
+use crate::engine::{Call, Engine};
 
 /// The socket state codes that these files use.
 const ESTABLISHED: u8 = 1;
@@ -99,6 +98,6 @@ fn format_hex_address(family: IpFamily, address: SocketAddr) -> String {
         (IpFamily::V6, IpAddr::V4(ip)) => ip.to_ipv6_mapped().octets().to_vec(),
         (IpFamily::V6, IpAddr::V6(ip)) => ip.octets().to_vec(),
     };
-    let words = bytes.chunks_exact(4).map(|word| u32::from_ne_bytes(word.try_into().expect("4 bytes")));
+    let words = bytes.as_chunks().0.iter().copied().map(u32::from_ne_bytes);
     words.map(|word| format!("{word:08X}")).chain([format!(":{:04X}", address.port())]).collect()
 }

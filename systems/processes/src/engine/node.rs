@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 
+use crate::Machine;
+use crate::engine::ProcessId;
 use crate::engine::clock::Clock;
 use crate::engine::direct_calls::DirectCallBudget;
 use crate::engine::disk::Disk;
@@ -14,9 +16,7 @@ use crate::engine::interleave::Interleaving;
 use crate::engine::ipc::Ipc;
 use crate::engine::sockets::unix::UnixNames;
 use crate::engine::stdio::StdioPipes;
-use crate::engine::tasks::ProcessId;
 use crate::engine::vfs::FileSystem;
-use crate::program::Machine;
 
 /// A simulated machine. It outlives the processes that run on it.
 #[derive(Debug)]
@@ -51,7 +51,7 @@ pub(crate) struct Node {
     /// The value of `last_tid` before the first program started.
     pub(crate) initial_tid: i32,
     /// The ephemeral port for the next outgoing connection.
-    pub(crate) next_port: u16,
+    next_port: u16,
     /// The number of system calls since virtual time last advanced.
     pub(crate) calls_this_instant: u32,
     pub(crate) direct_budget: DirectCallBudget,

@@ -8,9 +8,9 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
+use crate::NodeId;
 use crate::engine::Engine;
 use crate::engine::vfs::ResolvedPath;
-use crate::program::NodeId;
 
 /// The log's file name in the node's directory.
 const LOG_FILE_NAME: &str = "log";

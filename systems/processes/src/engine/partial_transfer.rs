@@ -12,12 +12,9 @@ use nix::errno::Errno;
 use nix::poll::PollFlags;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::arch::{self, Registers};
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ExitAction, WatchedFd};
 use crate::engine::transfer::{read_iovecs, returns_immediately, set_nonblocking};
+use crate::engine::{Action, Call, CallError, CallResult, Engine, ExitAction, Registers, WatchedFd, arch};
 
 /// The progress of a transfer.
 #[derive(Clone, Copy, Debug)]
@@ -25,12 +22,12 @@ pub(crate) struct PartialTransfer {
     /// The number of bytes transferred so far, never zero.
     pub(crate) bytes_transferred: usize,
     /// Performs the next step. The last argument is the number of bytes transferred so far.
-    pub(crate) resume: fn(&mut Engine, &Call, usize) -> Result<Action, CallError>,
+    pub(crate) resume: fn(&mut Engine, &Call, usize) -> CallResult,
 }
 
 impl Engine {
     /// Takes the next step of the caller's transfer, if one is in progress.
-    pub(crate) fn resume_transfer(&mut self, call: &Call) -> Result<Option<Action>, CallError> {
+    pub(crate) fn resume_transfer(&mut self, call: &Call) -> CallResult<Option<Action>> {
         let Some(PartialTransfer { bytes_transferred: done, resume }) =
             self.thread(call.thread).partial_transfer.take()
         else {
@@ -43,17 +40,12 @@ impl Engine {
     }
 
     /// Lets the kernel write as much as fits. [`Engine::finish_write_step`] continues with the rest.
-    pub(crate) fn write_when_ready(&mut self, call: &Call) -> Result<Action, CallError> {
-        self.write_when_ready_to(call, call.int_arg(0))
-    }
-
-    /// Like [`Engine::write_when_ready`], for a call that writes to the given descriptor.
-    pub(crate) fn write_when_ready_to(&mut self, call: &Call, fd: i32) -> Result<Action, CallError> {
+    pub(crate) fn write_when_ready(&mut self, call: &Call, fd: i32) -> CallResult {
         self.write_step(call, fd, call.entry_registers)
     }
 
     /// Executes the call in `registers` without blocking, once the descriptor is writable.
-    fn write_step(&mut self, call: &Call, fd: i32, registers: Registers) -> Result<Action, CallError> {
+    fn write_step(&mut self, call: &Call, fd: i32, registers: Registers) -> CallResult {
         let fd_copy = self.copy_descriptor(call, fd)?;
         let watched_fds = vec![WatchedFd { fd_copy: fd_copy.clone(), events: PollFlags::POLLOUT }];
         if !is_ready(&watched_fds) && !returns_immediately(call, &self.descriptor(call, fd)?, &watched_fds[0]) {
@@ -63,11 +55,11 @@ impl Engine {
         Ok(Action::PassToKernelThen(registers, ExitAction::BlockingWrite { fd_copy }))
     }
 
-    fn resume_write(&mut self, call: &Call, bytes_transferred: usize) -> Result<Action, CallError> {
+    fn resume_write(&mut self, call: &Call, bytes_transferred: usize) -> CallResult {
         let Some(remaining_call) = continuation_call(call, bytes_transferred as u64)? else {
             return Ok(Action::Return(bytes_transferred as i64));
         };
-        let action = self.write_step(call, call.int_arg(0), remaining_call)?;
+        let action = self.write_step(call, call.fd(), remaining_call)?;
         self.thread(call.thread).partial_transfer =
             Some(PartialTransfer { bytes_transferred, resume: Engine::resume_write });
         Ok(action)
@@ -79,7 +71,7 @@ impl Engine {
         call: &Call,
         fd_copy: &Rc<OwnedFd>,
         result: i64,
-    ) -> Result<Registers, CallError> {
+    ) -> CallResult<Registers> {
         let previous_bytes =
             self.thread(call.thread).partial_transfer.take().map_or(0, |partial| partial.bytes_transferred);
         set_nonblocking(fd_copy, false)?;

@@ -8,13 +8,9 @@ use nix::errno::Errno;
 use nix::libc::{self, AT_FDCWD};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::files::working_directory::StartDirectory;
-use crate::engine::revision::Revision;
-use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::{Access, Caller, CopiedFiles, FinalLink, Layer, MountKind, ResolvedPath};
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Registers, Revision, arch};
 
 /// Describes an argument of a system call that is a path.
 #[derive(Clone, Copy, Debug)]
@@ -25,6 +21,16 @@ pub(crate) struct PathArgument {
     pub(crate) index: usize,
     pub(crate) final_link: FinalLink,
     pub(crate) access: Access,
+}
+
+impl PathArgument {
+    /// Reads the path. A null pointer stands for an empty path.
+    fn read(self, call: &Call) -> Result<Vec<u8>, Errno> {
+        match call.args[self.index] {
+            0 => Ok(Vec::new()),
+            address => call.memory().read_c_string(address),
+        }
+    }
 }
 
 /// A system call whose paths were resolved and prepared for the access.
@@ -45,12 +51,12 @@ impl TranslatedCall {
 
 impl Engine {
     /// Handles the calls that need nothing but the translation of their path.
-    pub(crate) fn handle_path(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_path(&mut self, call: &Call) -> CallResult {
         Ok(self.translate_paths(call)?.action())
     }
 
     /// Handles `access` and its variants. Host files are writable, because a write goes to a private copy.
-    pub(crate) fn handle_access(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_access(&mut self, call: &Call) -> CallResult {
         let mut translation = self.translate_paths(call)?;
         let mode_index = if call.number == S::access { 1 } else { 2 };
         if let [Some(file), _] = &translation.files
@@ -58,29 +64,27 @@ impl Engine {
             && file.layer() == Layer::Host
             && !matches!(self.node(call).files.mount_kind(&file.logical_path), MountKind::Kernel | MountKind::Shared)
         {
-            let (_, args) = crate::engine::arch::decode_syscall(&translation.registers.unwrap_or(call.entry_registers));
-            let translated_call = Call { args, ..*call };
-            translation.registers = Some(translated_call.with_args(|args| args[mode_index] &= !(libc::W_OK as u64)));
+            let registers = translation.registers.unwrap_or(call.entry_registers);
+            translation.registers = Some(arch::with_args(&registers, |args| args[mode_index] &= !(libc::W_OK as u64)));
         }
         Ok(translation.action())
     }
 
     /// Returns the registers with which the kernel acts on the node's version of every file that the call names.
-    pub(crate) fn translated_registers(&mut self, call: &Call) -> Result<Registers, CallError> {
+    pub(crate) fn translated_registers(&mut self, call: &Call) -> CallResult<Registers> {
         Ok(self.translate_paths(call)?.registers.unwrap_or(call.entry_registers))
     }
 
     /// Resolves the paths of a call, and copies the files that the call modifies to the private layer.
-    pub(crate) fn translate_paths(&mut self, call: &Call) -> Result<TranslatedCall, CallError> {
+    pub(crate) fn translate_paths(&mut self, call: &Call) -> CallResult<TranslatedCall> {
         let arguments = path_arguments(call)?;
         let mut files = [None, None];
         for (argument, file) in arguments.into_iter().flatten().zip(&mut files) {
-            let address = call.args[argument.index];
-            let path = if address == 0 { Vec::new() } else { call.memory().read_c_string(address)? };
+            let path = argument.read(call)?;
             if !path.is_empty() {
                 let resolved_path = self.resolve_argument(call, argument, &path)?;
                 *file = Some(self.prepare_access(call, resolved_path, argument.access)?);
-            } else if argument.access == Access::Modify && acts_on_descriptor(call, address) {
+            } else if argument.access == Access::Modify && acts_on_descriptor(call, call.args[argument.index]) {
                 *file = self.prepare_descriptor(call, argument)?;
             }
         }
@@ -99,7 +103,7 @@ impl Engine {
 
     /// Prepares the file behind `dirfd` for a call that modifies it. Returns a file if the kernel must be given its
     /// path.
-    fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> Result<Option<ResolvedPath>, CallError> {
+    fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> CallResult<Option<ResolvedPath>> {
         if argument.dirfd != AT_FDCWD {
             return self.reopen_as_private_copy(call, argument.dirfd).map(|()| None);
         }
@@ -113,7 +117,7 @@ impl Engine {
         call: &Call,
         arguments: [Option<PathArgument>; 2],
         files: [Option<ResolvedPath>; 2],
-    ) -> Result<TranslatedCall, CallError> {
+    ) -> CallResult<TranslatedCall> {
         let (mut paths, mut offsets) = (Vec::new(), Vec::new());
         for (argument, file) in arguments.into_iter().flatten().zip(&files) {
             if let Some(file) = file.as_ref().filter(|file| file.needs_rewrite()) {
@@ -173,7 +177,7 @@ impl Engine {
         let to_host_tid = |virtual_tid| self.tasks.host_tid(call.node, virtual_tid).ok();
         let main_process = node.main.filter(|_| self.revision >= Revision::Format9);
         let caller = Caller {
-            pid: self.tasks.processes[&call.process].pid,
+            pid: self.tasks[call.process].pid,
             tid: call.tid,
             main_pid: main_process.and_then(|id| self.tasks.processes.get(&id)).map(|process| process.pid),
             to_host_tid: &to_host_tid,
@@ -189,9 +193,8 @@ impl Engine {
 
     /// Returns the real path of the call's first path argument, for looking at the file after the call has run.
     pub(crate) fn real_path_of(&self, call: &Call) -> Result<PathBuf, Errno> {
-        let [Some(argument), _] = path_arguments(call)? else { return Ok(call.fd_path(call.int_arg(0))) };
-        let address = call.args[argument.index];
-        let path = if address == 0 { Vec::new() } else { call.memory().read_c_string(address)? };
+        let [Some(argument), _] = path_arguments(call)? else { return Ok(call.fd_path(call.fd())) };
+        let path = argument.read(call)?;
         match (path.is_empty(), argument.dirfd) {
             (true, AT_FDCWD) => Ok(self.resolve(call, AT_FDCWD, b".", FinalLink::Follow)?.path()),
             (true, fd) => Ok(call.fd_path(fd)),
@@ -211,7 +214,7 @@ impl Engine {
         call: &Call,
         file: ResolvedPath,
         access: Access,
-    ) -> Result<ResolvedPath, CallError> {
+    ) -> CallResult<ResolvedPath> {
         let budget_bytes = self.limits.written_bytes.saturating_sub(self.node(call).written_bytes);
         let mut copies = CopiedFiles::new(budget_bytes);
         let is_replaced_by_copy = file.is_on_host()

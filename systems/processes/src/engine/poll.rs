@@ -8,10 +8,7 @@ use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::os::fd::AsFd;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::memory::Memory;
-use crate::engine::tasks::{Thread, ThreadId, Wait, WatchedFd};
+use crate::engine::{Action, Call, CallError, CallResult, Engine, Memory, Thread, ThreadId, Wait, WatchedFd};
 
 /// The number of consecutive empty nonblocking polls that take no virtual time. Later polls become short waits, because
 /// time must advance in a busy loop.
@@ -27,12 +24,12 @@ const MAX_POLL_BACKOFF: Duration = Duration::from_millis(10);
 const FD_SETSIZE: usize = 1024;
 
 impl Engine {
-    pub(crate) fn handle_poll(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_poll(&mut self, call: &Call) -> CallResult {
         let timeout = read_timeout(call)?;
         let sigmask = read_sigmask(call)?;
         let watched_fds = match call.number {
             S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 => {
-                vec![self.watch_fd(call, call.int_arg(0), PollFlags::POLLIN)?]
+                vec![self.watch_fd(call, call.fd(), PollFlags::POLLIN)?]
             }
             S::poll | S::ppoll => self.read_poll_fds(call)?,
             _ => self.read_select_fds(call)?,
@@ -61,7 +58,7 @@ impl Engine {
     }
 
     /// Copies the caller's descriptor `fd`, so that the engine can poll it for `events`.
-    pub(crate) fn watch_fd(&mut self, call: &Call, fd: i32, events: PollFlags) -> Result<WatchedFd, CallError> {
+    pub(crate) fn watch_fd(&mut self, call: &Call, fd: i32, events: PollFlags) -> CallResult<WatchedFd> {
         Ok(WatchedFd { fd_copy: self.copy_descriptor(call, fd)?, events })
     }
 
@@ -77,7 +74,7 @@ impl Engine {
         call: &Call,
         timeout: Option<Duration>,
         watched_fds: Vec<WatchedFd>,
-    ) -> Result<Action, CallError> {
+    ) -> CallResult {
         let updates_timeout = matches!(call.number, S::select | S::pselect6);
         let Some(timeout) = timeout.filter(|_| updates_timeout) else {
             return Ok(if timeout == Some(Duration::ZERO) {
@@ -86,7 +83,7 @@ impl Engine {
                 self.approve_ready(call, watched_fds)
             });
         };
-        let previous_deadline = self.tasks.threads[&call.thread].previous_deadline;
+        let previous_deadline = self.tasks[call.thread].previous_deadline;
         let remaining_timeout =
             previous_deadline.map_or(timeout, |deadline| deadline.saturating_sub(self.time.now()).min(timeout));
         let write_timeout = if call.number == S::select { Memory::write_timeval } else { Memory::write_timespec };
@@ -95,20 +92,20 @@ impl Engine {
         Ok(call.pass_with_args(|args| args[4] = zero_timeout_address))
     }
 
-    fn read_poll_fds(&mut self, call: &Call) -> Result<Vec<WatchedFd>, CallError> {
+    fn read_poll_fds(&mut self, call: &Call) -> CallResult<Vec<WatchedFd>> {
         let nfds = usize::try_from(call.args[1]).ok().filter(|&nfds| nfds <= 65536).ok_or(Errno::EINVAL)?;
         let entries = call.memory().read_bytes(call.args[0], nfds * 8)?;
         let mut watched_fds = Vec::new();
-        for entry in entries.chunks_exact(8) {
-            let fd = i32::from_le_bytes([entry[0], entry[1], entry[2], entry[3]]);
-            let events = PollFlags::from_bits_retain(i16::from_le_bytes([entry[4], entry[5]]));
+        for &[fd @ .., events_low, events_high, _, _] in entries.as_chunks::<8>().0 {
+            let fd = i32::from_le_bytes(fd);
+            let events = PollFlags::from_bits_retain(i16::from_le_bytes([events_low, events_high]));
             if fd >= 0 {
                 match self.copy_descriptor(call, fd) {
-                    Ok(copy) => watched_fds.push(WatchedFd { fd_copy: copy, events }),
+                    Ok(fd_copy) => watched_fds.push(WatchedFd { fd_copy, events }),
                     // The kernel reports a closed descriptor at once.
                     Err(CallError::Errno(Errno::EBADF)) => {
                         return Ok(vec![WatchedFd {
-                            fd_copy: self.descriptor_channel.always_ready(),
+                            fd_copy: self.descriptor_channel.always_ready.clone(),
                             events: PollFlags::POLLIN,
                         }]);
                     }
@@ -119,7 +116,7 @@ impl Engine {
         Ok(watched_fds)
     }
 
-    fn read_select_fds(&mut self, call: &Call) -> Result<Vec<WatchedFd>, CallError> {
+    fn read_select_fds(&mut self, call: &Call) -> CallResult<Vec<WatchedFd>> {
         let nfds = (call.args[0] as usize).min(FD_SETSIZE);
         let set_arguments = [(1, PollFlags::POLLIN), (2, PollFlags::POLLOUT), (3, PollFlags::POLLPRI)];
         let mut events = vec![PollFlags::empty(); nfds];
@@ -129,11 +126,8 @@ impl Engine {
                 *events |= event;
             }
         }
-        let mut watched_fds = Vec::new();
-        for (fd, events) in events.into_iter().enumerate().filter(|(_, events)| !events.is_empty()) {
-            watched_fds.push(self.watch_fd(call, fd as i32, events)?);
-        }
-        Ok(watched_fds)
+        let requested_events = (0..).zip(events).filter(|(_, events)| !events.is_empty());
+        requested_events.map(|(fd, events)| self.watch_fd(call, fd, events)).collect()
     }
 }
 
@@ -208,7 +202,7 @@ impl Engine {
     pub(crate) fn timeout_result(&mut self, id: ThreadId) -> i64 {
         match self.thread(id).partial_transfer.take() {
             Some(partial) => partial.bytes_transferred as i64,
-            None => clear_poll_results(&self.tasks.threads[&id]).map_or_else(|error| -(error as i64), |()| 0),
+            None => clear_poll_results(&self.tasks[id]).map_or_else(|error| -(error as i64), |()| 0),
         }
     }
 }
@@ -216,8 +210,8 @@ impl Engine {
 /// Clears the output arguments of a poll call that timed out. Returns `EAGAIN` for any other call.
 fn clear_poll_results(thread: &Thread) -> Result<(), Errno> {
     let memory = Memory(thread.tid);
-    let (number, args) = crate::engine::arch::decode_syscall(&thread.entry_registers);
-    match S::new(number as usize) {
+    let (number, args) = thread.syscall();
+    match number {
         Some(S::poll | S::ppoll) => (0..args[1]).try_for_each(|entry| memory.write(args[0] + entry * 8 + 6, &[0, 0])),
         Some(S::select | S::pselect6) => {
             let empty_set = vec![0; fd_set_bytes((args[0] as usize).min(FD_SETSIZE))];

@@ -6,13 +6,11 @@ use std::path::{Path, PathBuf};
 
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::Call;
+use crate::NodeId;
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::paths::open_flags;
-use crate::engine::tasks::{Process, ProcessId, Thread};
 use crate::engine::time::to_clock_ticks;
-use crate::program::NodeId;
+use crate::engine::{Call, Engine, Process, ProcessId, Thread};
 
 /// The memory usage reported for every process: the address space size in bytes, followed by the resident set size in
 /// pages.
@@ -53,7 +51,7 @@ impl Engine {
             self.tasks.processes.get_mut(&process)?.comm_name.take();
             return None;
         }
-        let process_info = &self.tasks.processes[&process];
+        let process_info = &self.tasks[process];
         Some(match file {
             "stat" => self.format_proc_stat(call, process_info, thread),
             "status" => self.format_proc_status(call, process_info, thread)?,
@@ -89,12 +87,14 @@ impl Engine {
         self.tasks.threads.values().any(is_named_thread).then_some((process, Some(thread), file))
     }
 
-    /// Returns the process's state letter, as shown in `/proc/<pid>/stat`.
-    fn process_state_letter(&self, call: &Call, process: &Process) -> char {
-        match () {
-            () if process.is_stopped => 'T',
-            () if process.virtual_pid == self.tasks.processes[&call.process].virtual_pid => 'R',
-            () => 'S',
+    /// Returns the process's state, as shown in `/proc/<pid>/status`. `/proc/<pid>/stat` shows only its letter.
+    fn process_state(&self, call: &Call, process: &Process) -> &'static str {
+        if process.is_stopped {
+            "T (stopped)"
+        } else if process.virtual_pid == self.tasks[call.process].virtual_pid {
+            "R (running)"
+        } else {
+            "S (sleeping)"
         }
     }
 
@@ -102,7 +102,7 @@ impl Engine {
         self.tasks
             .node_threads(process.node)
             .map(|(_, thread)| thread)
-            .filter(|thread| self.tasks.processes[&thread.process].virtual_pid == process.virtual_pid)
+            .filter(|thread| self.tasks[thread.process].virtual_pid == process.virtual_pid)
     }
 
     /// Returns the name of a process or thread. The default is the program's name.
@@ -116,18 +116,16 @@ impl Engine {
     }
 
     pub(crate) fn virtual_parent_pid(&self, process: &Process) -> i32 {
-        process.parent.map_or(1, |parent| self.tasks.processes[&parent].virtual_pid)
+        process.parent.map_or(1, |parent| self.tasks[parent].virtual_pid)
     }
 
     /// Formats the 52 fields of `/proc/<pid>/stat` (see `proc_pid_stat(5)`). Redis reads this file ten times per
     /// second.
     fn format_proc_stat(&self, call: &Call, process: &Process, virtual_tid: Option<i32>) -> String {
         let Process { virtual_pid: pid, pgid: group, session_id: session, .. } = process;
-        let (state, parent_pid, thread_count) = (
-            self.process_state_letter(call, process),
-            self.virtual_parent_pid(process),
-            self.threads_of(process).count(),
-        );
+        let state = &self.process_state(call, process)[..1];
+        let parent_pid = self.virtual_parent_pid(process);
+        let thread_count = self.threads_of(process).count();
         let start_ticks = to_clock_ticks(self.nodes[process.node.0].clock.to_uptime(process.start_time));
         let cpu_ticks = [process.cpu_time, process.children_cpu_time].map(to_clock_ticks);
         format!(
@@ -149,13 +147,8 @@ impl Engine {
             virtual_tid.map_or(tgid.clone(), |virtual_tid| virtual_tid.to_string()),
             format!("{VIRTUAL_UID}\t{VIRTUAL_UID}\t{VIRTUAL_UID}\t{VIRTUAL_UID}"),
         );
-        let state = match self.process_state_letter(call, process) {
-            'T' => "T (stopped)",
-            'R' => "R (running)",
-            _ => "S (sleeping)",
-        };
         let field_value = |name: &str, value: &str| match name {
-            "State" => state.to_owned(),
+            "State" => self.process_state(call, process).to_owned(),
             "Tgid" | "NStgid" => tgid.clone(),
             "Pid" | "NSpid" => task_id.clone(),
             "PPid" => self.virtual_parent_pid(process).to_string(),
@@ -182,12 +175,12 @@ impl Engine {
     /// the process's threads. Returns `None` for other paths and on I/O errors.
     pub(crate) fn create_proc_listing(&mut self, call: &Call, path: &str) -> Option<PathBuf> {
         let path = path.trim_end_matches('/');
-        let system_dir = self.dir.join(".system").join(&self.node(call).machine.name);
+        let system_dir = self.node(call).system_dir();
         if path == "/proc" {
             return self.write_process_listing(call, system_dir.join("proc")).ok();
         }
         let (process, _, "task") = self.parse_proc_path(call, path)? else { return None };
-        let process_info = &self.tasks.processes[&process];
+        let process_info = &self.tasks[process];
         let tids: Vec<i32> = self.threads_of(process_info).map(|thread| thread.virtual_tid).collect();
         let dir = system_dir.join(format!("task-{}", process_info.virtual_pid));
         let result =
@@ -208,7 +201,7 @@ impl Engine {
     fn write_process_listing(&mut self, call: &Call, dir: PathBuf) -> std::io::Result<PathBuf> {
         recreate_dir(&dir)?;
         for id in self.tasks.process_ids(|process| process.node == call.node) {
-            let Process { pid, virtual_pid, .. } = self.tasks.processes[&id];
+            let Process { pid, virtual_pid, .. } = self.tasks[id];
             let process_dir = dir.join(virtual_pid.to_string());
             fs::create_dir(&process_dir)?;
             for file in EMULATED_FILES {

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use nix::unistd::Pid;
 
-use crate::engine::arch::Registers;
-use crate::engine::memory::Memory;
+use crate::engine::memory::u64_words;
+use crate::engine::{Memory, Registers};
 
 /// The number of stack bytes that are scanned for return addresses.
 const STACK_SCAN_BYTES: usize = 4096;
@@ -71,10 +71,6 @@ impl ProgramCode {
             },
         )
     }
-}
-
-fn u64_words(bytes: &[u8]) -> impl Iterator<Item = u64> {
-    bytes.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().expect("eight bytes")))
 }
 
 /// Returns whether the instruction before `address` is a call, either `call rel32` or an indirect call through a

@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::unistd::{AccessFlags, access};
 
-use crate::engine::Engine;
-use crate::engine::node::Node;
 use crate::engine::vfs::{Caller, FinalLink, ResolvedPath};
-use crate::program::{NodeId, Program};
+use crate::engine::{Engine, Node};
+use crate::{NodeId, Program};
 
 impl Engine {
     /// Returns the path at which a node finds `program`, or `None` if the program is not on its `PATH`.
@@ -31,7 +30,7 @@ impl Node {
     pub(crate) fn find_working_directory(&self, program: &Program) -> io::Result<PathBuf> {
         let Some(path) = &program.working_directory else { return Ok(self.dir.clone()) };
         let directory = self.resolve_before_start(&self.dir, path.as_os_str().as_bytes())?;
-        if directory.file_type().is_some_and(|file_type| file_type.is_dir()) {
+        if directory.is_directory() {
             return Ok(directory.path());
         }
         let message = format!("the working directory {} does not exist", path.display());

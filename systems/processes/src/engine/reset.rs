@@ -1,18 +1,15 @@
 //! Breaks connections in a way that the program observes as a reset or a timeout.
 
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
 use nix::errno::Errno;
-use nix::sys::socket::{MsgFlags, send};
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Call, CallError};
 use crate::engine::connections::Connection;
 use crate::engine::descriptors::find_descriptors;
-use crate::engine::tasks::{Thread, Wait};
-use crate::event::{End, Timeouts};
+use crate::engine::sockets::try_send;
+use crate::engine::{Call, CallError, Engine, Thread, Wait};
+use crate::{End, Error, Timeouts};
 
 impl Engine {
     /// Ends a connection whose peer has stopped responding. The program receives `ETIMEDOUT`.
@@ -64,9 +61,7 @@ impl Engine {
         let Some(connection) = self.sockets.connections.get_mut(&end) else { return };
         // The kernel reports a reset only if the closed end has unread data, so send it a byte. The send fails if the
         // buffer is full, which is harmless. A program that has already read EOF sees the reset only when it writes.
-        let _ = program_socket
-            .filter(|_| !connection.peer_finished)
-            .map(|socket_copy| send(socket_copy.as_raw_fd(), &[0], MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL));
+        let _ = program_socket.filter(|_| !connection.peer_finished).map(|socket_copy| try_send(&socket_copy, &[0]));
         connection.engine_stream = None;
         self.nodes[connection.node.0].needs_readiness_check = true;
     }
@@ -82,7 +77,7 @@ impl Engine {
             return Ok(Some(socket_copy));
         }
         for id in self.tasks.thread_ids(|thread| thread.node == node && is_blocked_in_syscall(thread)) {
-            let call = self.decode_call(id, self.tasks.threads[&id].entry_registers)?;
+            let call = self.decode_call(id, self.tasks[id].entry_registers)?;
             if let Some(socket_copy) = self.duplicate_socket_via(&call, end)? {
                 return Ok(Some(socket_copy));
             }
@@ -99,9 +94,8 @@ impl Engine {
             return Ok(None);
         };
         match self.copy_descriptor(call, fd) {
-            Ok(socket_copy) => Ok(Some(socket_copy)),
             Err(CallError::Fatal(error)) => Err(error),
-            Err(CallError::Errno(_)) => Ok(None),
+            result => Ok(result.ok()),
         }
     }
 }

@@ -4,13 +4,10 @@
 //! would not recognize, so the engine emulates them.
 
 use nix::errno::Errno;
-use nix::libc::{self, FUTEX_OWNER_DIED, FUTEX_TID_MASK, FUTEX_WAITERS};
+use nix::libc::{FUTEX_OWNER_DIED, FUTEX_TID_MASK, FUTEX_WAITERS};
 
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::futex::FutexLocation;
-use crate::engine::memory::Memory;
-use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
-use crate::engine::{Engine, sys};
+use crate::engine::{Action, Call, CallResult, Engine, Memory, ProcessId, ResumeAction, Thread, ThreadId, sys};
 
 /// The maximum number of robust list entries to visit. The kernel has the same limit.
 const ROBUST_LIST_LIMIT: usize = 2048;
@@ -22,10 +19,10 @@ impl Engine {
         call: &Call,
         is_trylock: bool,
         deadline: Option<std::time::Duration>,
-    ) -> Result<Action, CallError> {
-        let (address, is_shared) = (call.args[0], call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0);
+    ) -> CallResult {
+        let address = call.args[0];
         let futex_word = call.memory().read_u32(address)?;
-        let caller_tid = self.tasks.threads[&call.thread].virtual_tid as u32;
+        let caller_tid = self.tasks[call.thread].virtual_tid as u32;
         if futex_word & FUTEX_TID_MASK == 0 {
             call.memory().write(address, &(caller_tid | futex_word & !FUTEX_TID_MASK).to_le_bytes())?;
             return Ok(Action::Return(0));
@@ -38,21 +35,16 @@ impl Engine {
         }
         let contended_word = futex_word | FUTEX_WAITERS;
         call.memory().write(address, &contended_word.to_le_bytes())?;
-        let wait_order = self.wait_queues.next_futex_ticket();
-        Ok(Action::Wait(
-            Wait::Futex { address, is_shared, bitset: u32::MAX, expected_value: contended_word, wait_order },
-            deadline,
-        ))
+        Ok(Action::Wait(self.futex_wait(call, u32::MAX, contended_word), deadline))
     }
 
     /// Implements `FUTEX_UNLOCK_PI`. The mutex goes to the thread that has waited longest.
-    pub(crate) fn futex_unlock_pi(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn futex_unlock_pi(&mut self, call: &Call) -> CallResult {
         let futex_word = call.memory().read_u32(call.args[0])?;
-        if futex_word & FUTEX_TID_MASK != self.tasks.threads[&call.thread].virtual_tid as u32 {
+        if futex_word & FUTEX_TID_MASK != self.tasks[call.thread].virtual_tid as u32 {
             return Err(Errno::EPERM.into());
         }
-        let is_shared = call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        self.hand_over_mutex(FutexLocation { process: call.process, address: call.args[0], is_shared }, 0)?;
+        self.hand_over_mutex(FutexLocation::of(call), 0)?;
         Ok(Action::Return(0))
     }
 
@@ -62,8 +54,7 @@ impl Engine {
         let waiters = self.find_futex_waiters(location, u32::MAX);
         let mut futex_word = extra_bits;
         if let Some(&next_owner) = waiters.first() {
-            futex_word |=
-                self.tasks.threads[&next_owner].virtual_tid as u32 | if waiters.len() > 1 { FUTEX_WAITERS } else { 0 };
+            futex_word |= self.tasks[next_owner].virtual_tid as u32 | if waiters.len() > 1 { FUTEX_WAITERS } else { 0 };
         }
         self.memory_of(location.process).write(location.address, &futex_word.to_le_bytes())?;
         if let Some(&next_owner) = waiters.first() {
@@ -73,7 +64,7 @@ impl Engine {
     }
 
     fn memory_of(&self, process: ProcessId) -> Memory {
-        Memory(self.tasks.processes[&process].pid)
+        Memory(self.tasks[process].pid)
     }
 
     /// Releases the robust mutexes of every thread in an exiting process, so that other processes learn that the owner
@@ -86,13 +77,13 @@ impl Engine {
 
     /// Marks the robust mutexes that an exiting thread holds as having a dead owner. See `get_robust_list(2)`.
     pub(crate) fn release_robust_mutexes(&mut self, id: ThreadId) {
-        let Some(head) = sys::robust_list_head(self.tasks.threads[&id].tid).filter(|&head| head != 0) else { return };
+        let Some(head) = sys::robust_list_head(self.tasks[id].tid).filter(|&head| head != 0) else { return };
         // Ignore a corrupt list, as the kernel does.
         let _ = self.walk_robust_list(id, head);
     }
 
     fn walk_robust_list(&mut self, id: ThreadId, head: u64) -> Result<(), Errno> {
-        let memory = Memory(self.tasks.threads[&id].tid);
+        let memory = Memory(self.tasks[id].tid);
         let [mut entry, futex_offset, pending_entry] = memory.read_words(head)?;
         for _ in 0..ROBUST_LIST_LIMIT {
             if entry & !1 == head {
@@ -112,11 +103,11 @@ impl Engine {
 
     /// Releases one robust list entry if the thread owns it. The lowest bit of `entry` marks a PI mutex.
     fn release_robust_mutex(&mut self, id: ThreadId, entry: u64, futex_offset: u64) -> Result<(), Errno> {
-        let (virtual_tid, process) = (self.tasks.threads[&id].virtual_tid as u32, self.tasks.threads[&id].process);
+        let Thread { virtual_tid, process, .. } = self.tasks[id];
         let address = (entry & !1).wrapping_add(futex_offset);
         let memory = self.memory_of(process);
         let futex_word = memory.read_u32(address)?;
-        if futex_word & FUTEX_TID_MASK != virtual_tid {
+        if futex_word & FUTEX_TID_MASK != virtual_tid as u32 {
             return Ok(());
         }
         let location = FutexLocation { process, address, is_shared: true };

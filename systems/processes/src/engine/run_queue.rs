@@ -3,25 +3,21 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Bound;
 
-use crate::engine::tasks::ThreadId;
+use crate::engine::ThreadId;
 
 /// A round-robin queue of the threads that are not blocked.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct RunQueue {
     // Includes the running thread and the threads of paused nodes and stopped processes. See `Engine::may_run`.
     runnable_threads: BTreeSet<ThreadId>,
     // The thread that ran last. It only marks a position in the rotation, and may have blocked or exited since.
-    last_scheduled: ThreadId,
+    pub(crate) last_scheduled: ThreadId,
+    /// The threads that run ahead of the rotation, because they have a signal to handle.
     // Entries are not removed when a thread blocks or exits. `pop_priority` skips such entries.
-    priority_threads: VecDeque<ThreadId>,
+    pub(crate) priority_threads: VecDeque<ThreadId>,
 }
 
 impl RunQueue {
-    /// Creates an empty queue.
-    pub(crate) fn new() -> RunQueue {
-        RunQueue { runnable_threads: BTreeSet::new(), last_scheduled: ThreadId(0), priority_threads: VecDeque::new() }
-    }
-
     /// Marks a thread as runnable.
     pub(crate) fn insert(&mut self, id: ThreadId) {
         self.runnable_threads.insert(id);
@@ -48,16 +44,6 @@ impl RunQueue {
             .range((Bound::Excluded(self.last_scheduled), Bound::Unbounded))
             .chain(&self.runnable_threads)
             .copied()
-    }
-
-    /// Records that a thread gets a turn, so that the rotation continues after it.
-    pub(crate) fn begin_turn(&mut self, id: ThreadId) {
-        self.last_scheduled = id;
-    }
-
-    /// Schedules a thread ahead of the rotation, because it has a signal to handle.
-    pub(crate) fn prioritize(&mut self, id: ThreadId) {
-        self.priority_threads.push_back(id);
     }
 
     /// Removes and returns the earliest prioritized thread that is still runnable.

@@ -5,13 +5,11 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 
-use crate::Error;
-use crate::engine::Engine;
 use crate::engine::poll::poll_each;
 use crate::engine::spin_detection::has_spin_input_changed;
-use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 use crate::engine::tsc::TscGuard;
-use crate::event::Event;
+use crate::engine::{Engine, ProcessId, ResumeAction, Thread, ThreadId, Wait};
+use crate::{Error, Event};
 use netsplit_platform::block_spawns;
 
 impl Engine {
@@ -24,7 +22,7 @@ impl Engine {
                 self.deliver_signals();
             }
             if let Some(thread) = self.next_thread()? {
-                self.run_queue.begin_turn(thread);
+                self.run_queue.last_scheduled = thread;
                 tsc_guard.disable_tsc();
                 let turn_result = self.run_turn(thread);
                 self.check_watchdog()?;
@@ -63,22 +61,21 @@ impl Engine {
             }
         }
         let next_in_rotation = self.run_queue.round_robin().find(|&id| self.may_run(id));
-        next_in_rotation.map(|next_in_rotation| self.pick_interleaved_thread(next_in_rotation)).transpose()
+        next_in_rotation.map(|id| self.pick_interleaved_thread(id)).transpose()
     }
 
     pub(crate) fn may_run(&self, id: ThreadId) -> bool {
-        let thread = &self.tasks.threads[&id];
-        !self.nodes[thread.node.0].is_paused && !self.tasks.processes[&thread.process].is_stopped
+        let thread = &self.tasks[id];
+        !self.nodes[thread.node.0].is_paused && !self.tasks[thread.process].is_stopped
     }
 
     /// Blocks a thread until it is woken or `deadline` passes.
     pub(crate) fn block_thread(&mut self, id: ThreadId, wait: Wait, deadline: Option<Duration>) {
         self.run_queue.remove(id);
-        let thread = self.thread(id);
+        let thread = self.tasks.thread_mut(id);
         let is_throttled = matches!(wait, Wait::Throttled);
         let deadline = if is_throttled { deadline } else { thread.previous_deadline.take().or(deadline) };
         self.wait_queues.insert(id, &wait, deadline);
-        let thread = self.thread(id);
         thread.wait = Some(wait);
         thread.deadline = deadline;
         if let Some(deadline) = deadline {
@@ -116,8 +113,8 @@ impl Engine {
         self.share_readiness_checks();
         let mut ready_threads = Vec::new();
         let (mut fd_counts_by_thread, mut watched_fds) = (Vec::new(), Vec::new());
-        for id in self.wait_queues.polling_threads() {
-            let thread = &self.tasks.threads[&id];
+        for &id in &self.wait_queues.polling_threads {
+            let thread = &self.tasks[id];
             let node = &self.nodes[thread.node.0];
             if !node.needs_readiness_check || node.is_paused {
                 continue;
@@ -142,7 +139,7 @@ impl Engine {
         ready_threads.extend(fd_counts_by_thread.into_iter().filter_map(id_if_ready));
         ready_threads.sort_unstable();
         let has_activity = |id: ProcessId| {
-            let node = &self.nodes[self.tasks.processes[&id].node.0];
+            let node = &self.nodes[self.tasks[id].node.0];
             node.needs_readiness_check && !node.is_paused
         };
         self.signals.mark_io_owners(has_activity);
@@ -151,7 +148,7 @@ impl Engine {
         }
         for &id in &ready_threads {
             // Another thread may consume the data first. This thread then blocks again with its original deadline.
-            let Thread { deadline, ref wait, .. } = self.tasks.threads[&id];
+            let Thread { deadline, ref wait, .. } = self.tasks[id];
             if matches!(wait, Some(Wait::Spin)) {
                 self.wake(id, ResumeAction::Resume);
                 continue;
@@ -165,9 +162,9 @@ impl Engine {
     /// Returns the earliest time at which a thread, timer or alarm is due. Only network activity can cause anything to
     /// happen before then.
     pub fn next_timer(&self) -> Option<Duration> {
-        let is_unpaused = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].is_paused;
+        let is_unpaused = |id: &ThreadId| !self.nodes[self.tasks[*id].node.0].is_paused;
         let thread_deadline =
-            self.wait_queues.deadlines().find(|(_, id)| is_unpaused(id)).map(|(deadline, _)| deadline);
+            self.wait_queues.deadlines.iter().find(|(_, id)| is_unpaused(id)).map(|&(deadline, _)| deadline);
         thread_deadline
             .into_iter()
             .chain(self.next_timer_expiration())
@@ -182,7 +179,7 @@ impl Engine {
             self.nodes.iter_mut().for_each(|node| node.calls_this_instant = 0);
         }
         for id in self.wait_queues.expired_threads(self.time.now()) {
-            if !self.nodes[self.tasks.threads[&id].node.0].is_paused {
+            if !self.nodes[self.tasks[id].node.0].is_paused {
                 self.time_out(id);
             }
         }
@@ -191,7 +188,7 @@ impl Engine {
 
     /// Wakes a thread whose deadline has passed, with the result that its system call returns on a timeout.
     fn time_out(&mut self, id: ThreadId) {
-        let return_value = match self.tasks.threads[&id].wait {
+        let return_value = match self.tasks[id].wait {
             Some(Wait::Futex { .. }) => -(Errno::ETIMEDOUT as i64),
             // sigtimedwait, semtimedop
             Some(Wait::Signal | Wait::Condition(_)) => -(Errno::EAGAIN as i64),

@@ -16,10 +16,8 @@ use nix::libc;
 use nix::unistd::{AccessFlags, access};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::node::Node;
 use crate::engine::vfs::{FinalLink, ResolvedPath, SYSTEM_DIR, to_errno};
+use crate::engine::{Action, Call, CallResult, Engine, Node};
 use crate::program::NODE_DIR_PATH;
 
 /// The kernel reads this many bytes of a script's first line.
@@ -39,7 +37,7 @@ pub(crate) struct ExecPlan {
 }
 
 impl Engine {
-    pub(crate) fn handle_execve(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_execve(&mut self, call: &Call) -> CallResult {
         let [pathname, argv, ..] = call.args;
         let path = call.memory().read_c_string(pathname)?;
         let resolve = |path: &[u8]| self.resolve(call, libc::AT_FDCWD, path, FinalLink::Follow);
@@ -63,7 +61,7 @@ impl Engine {
     }
 
     /// Returns the address of unused memory in the program. Only very long argument lists need a new mapping.
-    fn scratch_memory(&mut self, call: &Call, length: usize) -> Result<u64, CallError> {
+    fn scratch_memory(&mut self, call: &Call, length: usize) -> CallResult<u64> {
         if let Ok(address) = self.node(call).clock.try_write_scratch(&vec![0; length]) {
             return Ok(address);
         }
@@ -122,9 +120,7 @@ impl Node {
             return Ok(None);
         }
         let path = match Path::new(OsStr::from_bytes(path)).file_name() {
-            Some(name) if file.is_regular_file() => {
-                self.link_program(name, &file.path()).map_err(|error| to_errno(&error))?
-            }
+            Some(name) if file.is_regular_file() => self.link_program(name, &file.path()).map_err(to_errno)?,
             // The kernel reports why this is not a program.
             _ => file.path(),
         };

@@ -13,13 +13,11 @@ use syscalls::Sysno as S;
 
 use crate::Error;
 use crate::engine::arch::CLOCK_CODE_ADDRESS;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::delivery::{SignalStatus, signal_bit};
+use crate::engine::delivery::SignalStatus;
 use crate::engine::seccomp_filters::strictest_result;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::start::poke;
-use crate::engine::tasks::Process;
-use crate::engine::{Engine, sys};
+use crate::engine::{Action, Call, CallResult, Engine, Process, sys};
 
 /// The BPF opcode that returns a constant.
 const BPF_RETURN_CONSTANT: u16 = (libc::BPF_RET | libc::BPF_K) as u16;
@@ -38,7 +36,7 @@ pub(crate) struct PatchedFilter {
 
 impl Engine {
     /// Handles `seccomp` and the equivalent `prctl`. The filter is patched while the kernel reads it.
-    pub(crate) fn handle_seccomp(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_seccomp(&mut self, call: &Call) -> CallResult {
         let installs_filter = match call.number {
             S::seccomp => call.int_arg(0) as u32 == libc::SECCOMP_SET_MODE_FILTER,
             _ => call.int_arg(1) as u32 == libc::SECCOMP_MODE_FILTER,
@@ -48,8 +46,8 @@ impl Engine {
         }
         // A `sock_fprog` holds the instruction count and the address of the instructions.
         let memory = call.memory();
-        let (instruction_count, address) =
-            (u64::from(memory.read_u32(call.args[2])? as u16), memory.read_u64(call.args[2] + 8)?);
+        let instruction_count = memory.read_u32(call.args[2])? as u16;
+        let address = memory.read_u64(call.args[2] + 8)?;
         let original_filter = memory.read_bytes(address, instruction_count as usize * 8)?;
         let patched_filter: Vec<u8> = original_filter.chunks_exact(8).flat_map(patch_instruction).collect();
         // The filter may be in read-only memory.
@@ -63,12 +61,11 @@ impl Engine {
     /// otherwise.
     pub(crate) fn enforce_program_filter(&mut self, call: &Call) -> Result<Option<Action>, Error> {
         let is_from_clock_code = (CLOCK_CODE_ADDRESS..CLOCK_CODE_ADDRESS + 0x1000).contains(&call.entry_registers.rip);
-        if !self.tasks.processes[&call.process].restrictions.has_seccomp_filter || is_from_clock_code {
+        if !self.tasks[call.process].restrictions.has_seccomp_filter || is_from_clock_code {
             return Ok(None);
         }
         let trace_data = ptrace::getevent(call.tid).map_err(Error::system("reading a ptrace event"))? as u32;
-        let Process { pid: host_pid, seccomp_filters: filters, .. } = &self.tasks.processes[&call.process];
-        let host_pid = *host_pid;
+        let Process { pid: host_pid, seccomp_filters: ref filters, .. } = self.tasks[call.process];
         let trace_data = match filters.len() {
             _ if trace_data == 0 => return Ok(None),
             0 | 1 => trace_data,
@@ -76,8 +73,7 @@ impl Engine {
         };
         match trace_data {
             TRACE_DATA_KILL => {
-                let has_handler = SignalStatus::read(call.tid)
-                    .is_some_and(|signals| signals.caught_mask & signal_bit(libc::SIGSYS) != 0);
+                let has_handler = SignalStatus::read(call.tid).is_some_and(|signals| signals.catches(libc::SIGSYS));
                 sys::signal_thread(host_pid, call.tid, if has_handler { libc::SIGKILL } else { libc::SIGSYS });
             }
             TRACE_DATA_TRAP => {
@@ -95,14 +91,9 @@ impl Engine {
 /// Rewrites an instruction that denies a call to return `SECCOMP_RET_TRACE`. Other instructions are unchanged.
 fn patch_instruction(instruction: &[u8]) -> [u8; 8] {
     let mut patched_instruction: [u8; 8] = instruction.try_into().expect("eight bytes");
-    let filter_result = u32::from_le_bytes([
-        patched_instruction[4],
-        patched_instruction[5],
-        patched_instruction[6],
-        patched_instruction[7],
-    ]);
-    if u16::from_le_bytes([patched_instruction[0], patched_instruction[1]]) == BPF_RETURN_CONSTANT
-        && let Some(trace_data) = denial_trace_data(filter_result)
+    let [code_low, code_high, _, _, constant @ ..] = patched_instruction;
+    if u16::from_le_bytes([code_low, code_high]) == BPF_RETURN_CONSTANT
+        && let Some(trace_data) = denial_trace_data(u32::from_le_bytes(constant))
     {
         patched_instruction[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | trace_data).to_le_bytes());
     }
@@ -121,7 +112,7 @@ fn denial_trace_data(filter_result: u32) -> Option<u32> {
 
 /// Restores the original filter in the program's memory after the kernel has read it, and records the filter if it was
 /// installed.
-fn finish_filter_install(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_filter_install(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if let Some(PatchedFilter { address, original_instructions: original }) =
         engine.thread(call.thread).pending_filter.take()
     {

@@ -8,12 +8,12 @@ use std::rc::Rc;
 
 use nix::libc;
 
-use crate::engine::calls::Call;
+use crate::engine::Call;
 
 /// A process's seccomp filters, oldest first. Each filter is a sequence of 8-byte BPF instructions.
 pub(crate) type SeccompFilters = Vec<Rc<Vec<u8>>>;
 
-const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
+pub(crate) const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 
 /// Returns the strictest result of all filters. The upper 16 bits of a result are the action, and a lower signed value
 /// is stricter.

@@ -7,12 +7,10 @@ use std::os::unix::net::UnixStream;
 
 use nix::sys::epoll::{EpollEvent, EpollFlags, EpollTimeout};
 
-use crate::Error;
 use crate::engine::Engine;
 use crate::engine::connections::{Connection, ConnectionState, Sockets};
 use crate::engine::sockets::loopback::Segment;
-use crate::event::End;
-use crate::program::NodeId;
+use crate::{End, Error, NodeId};
 
 /// The maximum number of bytes in flight between two programs. When the window is full, the sender blocks, as with TCP.
 const WINDOW_BYTES: usize = 4 << 20;
@@ -29,10 +27,8 @@ impl Sockets {
                 && candidate.local_address == source_address
                 && (candidate.node == node || !source_address.ip().is_loopback())
         };
-        if let Some((&initiator, initiator_connection)) =
-            self.connections.iter_mut().rev().find(|(_, initiator_connection)| is_initiator(initiator_connection))
-        {
-            initiator_connection.peer = Some(end);
+        if let Some((&initiator, connection)) = self.connections.iter_mut().rfind(|(_, other)| is_initiator(other)) {
+            connection.peer = Some(end);
             self.connections.entry(end).and_modify(|connection| connection.peer = Some(initiator));
         }
     }
@@ -100,7 +96,7 @@ impl Engine {
                 self.collect_from_connection(end, hung_up, write_closed || hung_up)?;
             }
             if event_count < events.len() {
-                self.sockets.loopback.mark_collected();
+                self.sockets.loopback.dirty_nodes.clear();
                 return Ok(());
             }
         }

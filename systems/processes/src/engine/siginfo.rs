@@ -2,10 +2,10 @@
 
 use nix::libc;
 
-use crate::engine::Engine;
+use crate::NodeId;
 use crate::engine::identity::VIRTUAL_UID;
-use crate::engine::tasks::ProcessId;
-use crate::program::NodeId;
+use crate::engine::seccomp_filters::AUDIT_ARCH_X86_64;
+use crate::engine::{Engine, ProcessId};
 
 /// The byte offsets of the fields of a `siginfo_t`. See `sigaction(2)`.
 const SIGNO_OFFSET: usize = 0;
@@ -33,10 +33,15 @@ impl Siginfo {
     /// Creates the `SIGCHLD` information for a child's state change. `code` is one of the `CLD_*` constants.
     pub(crate) fn for_child(code: i32, child_pid: i32, status: i32) -> Siginfo {
         let mut info = Siginfo::new(libc::SIGCHLD, code);
-        info.write_i32(PID_OFFSET, child_pid);
-        info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
+        info.set_sender(child_pid);
         info.write_i32(STATUS_OFFSET, status);
         info
+    }
+
+    /// Names a program as the origin of the signal.
+    fn set_sender(&mut self, virtual_pid: i32) {
+        self.write_i32(PID_OFFSET, virtual_pid);
+        self.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
     }
 
     /// Creates the information for a timer signal. `value` is the value that the timer was created with.
@@ -50,7 +55,6 @@ impl Siginfo {
     /// Creates the `SIGSYS` information for a system call that the program's own seccomp filter trapped.
     pub(crate) fn for_seccomp_trap(call_address: u64, syscall_number: i32) -> Siginfo {
         const SYS_SECCOMP: i32 = 1;
-        const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
         let mut info = Siginfo::new(libc::SIGSYS, SYS_SECCOMP);
         info.0[PID_OFFSET..PID_OFFSET + 8].copy_from_slice(&call_address.to_le_bytes());
         info.write_i32(VALUE_OFFSET, syscall_number);
@@ -70,6 +74,11 @@ impl Siginfo {
         self.read_i32(SIGNO_OFFSET)
     }
 
+    /// Returns `si_code`, which says where the signal came from.
+    pub(crate) fn code(&self) -> i32 {
+        self.read_i32(CODE_OFFSET)
+    }
+
     /// Converts the information to a `signalfd_siginfo`.
     pub(crate) fn to_signalfd_siginfo(self) -> [u8; 128] {
         let mut info = [0; 128];
@@ -78,7 +87,7 @@ impl Siginfo {
         };
         copy_field(SIGNO_OFFSET, 0, 4);
         copy_field(CODE_OFFSET, 8, 4);
-        if self.read_i32(CODE_OFFSET) == libc::SI_TIMER {
+        if self.code() == libc::SI_TIMER {
             copy_field(TIMER_ID_OFFSET, 24, 4);
             copy_field(OVERRUN_OFFSET, 32, 4);
         } else {
@@ -98,15 +107,14 @@ impl Siginfo {
 impl Engine {
     /// Converts the kernel's `siginfo_t` to the version that the receiving process should see.
     pub(crate) fn translate_siginfo(&mut self, receiver: ProcessId, mut info: Siginfo) -> Siginfo {
-        let node = self.tasks.processes[&receiver].node;
-        match info.read_i32(CODE_OFFSET) {
+        let node = self.tasks[receiver].node;
+        match info.code() {
             libc::SI_TIMER => {
                 let overruns = self.record_timer_signal_delivery(receiver, info.read_i32(TIMER_ID_OFFSET));
                 info.write_i32(OVERRUN_OFFSET, overruns);
             }
             libc::CLD_EXITED..=libc::CLD_CONTINUED if info.signal() == libc::SIGCHLD => {
-                info.write_i32(PID_OFFSET, self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
-                info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
+                info.set_sender(self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
                 info.0[CPU_TIMES_OFFSET..CPU_TIMES_OFFSET + 16].fill(0);
             }
             libc::SI_USER | libc::SI_TKILL if info.read_i32(PID_OFFSET) == std::process::id() as i32 => {
@@ -119,8 +127,7 @@ impl Engine {
             // The kernel fills in the sender's host IDs only for these two codes. For all other codes, the sender
             // provides its own virtual IDs.
             libc::SI_USER | libc::SI_TKILL => {
-                info.write_i32(PID_OFFSET, self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
-                info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
+                info.set_sender(self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
             }
             _ => {}
         }

@@ -6,15 +6,16 @@
 use std::collections::BTreeSet;
 
 use crate::engine::siginfo::Siginfo;
-use crate::engine::tasks::{ProcessId, ThreadId};
+use crate::engine::{ProcessId, ThreadId};
 
 /// The processes that must be checked for pending signals, and the signals that must be sent again.
 #[derive(Debug, Default)]
 pub(crate) struct SignalQueues {
     // Empty whenever `Engine::run` returns `Ok`. Can contain processes that have exited.
     processes_to_check: BTreeSet<ProcessId>,
+    /// The processes that own a descriptor (`F_SETOWN`), so the kernel may send them `SIGIO`.
     // Contains only live processes.
-    io_owners: BTreeSet<ProcessId>,
+    pub(crate) io_owners: BTreeSet<ProcessId>,
     // In order of arrival. Each `Siginfo` already contains the values that the program will see.
     postponed_signals: Vec<(ThreadId, Siginfo)>,
 }
@@ -33,16 +34,6 @@ impl SignalQueues {
     /// Returns the marked processes and clears the marks.
     pub(crate) fn take_marked_processes(&mut self) -> BTreeSet<ProcessId> {
         std::mem::take(&mut self.processes_to_check)
-    }
-
-    /// Records that a process owns a descriptor (`F_SETOWN`), so the kernel may send it `SIGIO`.
-    pub(crate) fn add_io_owner(&mut self, process: ProcessId) {
-        self.io_owners.insert(process);
-    }
-
-    /// Removes a process that has exited from the descriptor owners.
-    pub(crate) fn remove_io_owner(&mut self, process: ProcessId) {
-        self.io_owners.remove(&process);
     }
 
     /// Marks each descriptor owner for which `may_have_input` returns `true`.

@@ -5,21 +5,19 @@ use nix::errno::Errno;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
 use crate::engine::arch::CLOCK_PAGE_ADDRESS;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::SignalStatus;
 use crate::engine::event_files::{EventFile, drain_eventfd};
 use crate::engine::siginfo::Siginfo;
-use crate::engine::tasks::ProcessId;
+use crate::engine::{Action, Call, CallResult, Engine, ProcessId};
 
 /// The size of a `signalfd_siginfo`.
 const SIGNALFD_SIGINFO_BYTES: usize = 128;
 
 impl Engine {
-    pub(crate) fn handle_signalfd(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_signalfd(&mut self, call: &Call) -> CallResult {
         let mask = call.memory().read_u64(call.args[1])?;
-        let mut fd = call.int_arg(0);
+        let mut fd = call.fd();
         if fd == -1 {
             let flags = if call.number == S::signalfd4 { call.args[3] } else { 0 };
             fd = self.create_event_file(call, flags, Some(mask))?;
@@ -37,23 +35,23 @@ impl Engine {
 
     /// Makes each signalfd of a process readable if a signal in its mask is pending.
     pub(crate) fn notify_signalfds(&mut self, id: ProcessId) {
-        let process = &self.tasks.processes[&id];
-        for EventFile { engine_copy: copy, signal_mask: signals, .. } in process.event_files.values() {
-            if signals.is_some_and(|mask| has_pending_signal(process.pid, mask)) {
+        let process = &self.tasks[id];
+        for EventFile { engine_copy, signal_mask, .. } in process.event_files.values() {
+            if signal_mask.is_some_and(|mask| has_pending_signal(process.pid, mask)) {
                 // If the write fails, the descriptor is already readable.
-                let _ = nix::unistd::write(copy, &1_u64.to_le_bytes());
+                let _ = nix::unistd::write(engine_copy, &1_u64.to_le_bytes());
                 self.nodes[process.node.0].needs_readiness_check = true;
             }
         }
     }
 
     /// Handles a `read` on a signalfd by dequeuing the next pending signal in `mask`.
-    pub(crate) fn read_signalfd(&mut self, call: &Call, mask: u64) -> Result<Action, CallError> {
-        let eventfd = self.copy_descriptor(call, call.int_arg(0))?;
+    pub(crate) fn read_signalfd(&mut self, call: &Call, mask: u64) -> CallResult {
+        let eventfd = self.copy_descriptor(call, call.fd())?;
         if !has_pending_signal(call.tid, mask) {
             // The signal that made the descriptor readable may have been consumed in another way.
             drain_eventfd(&eventfd)?;
-            let nonblocking = self.descriptor(call, call.int_arg(0))?.nonblocking;
+            let nonblocking = self.descriptor(call, call.fd())?.nonblocking;
             return if nonblocking { Err(Errno::EAGAIN.into()) } else { self.wait_for_input(call) };
         }
         if (call.args[2] as usize) < SIGNALFD_SIGINFO_BYTES {
@@ -80,6 +78,6 @@ impl Engine {
 }
 
 /// Returns whether any signal in `mask` is pending for the thread.
-fn has_pending_signal(tid: Pid, mask: u64) -> bool {
+pub(crate) fn has_pending_signal(tid: Pid, mask: u64) -> bool {
     SignalStatus::read(tid).is_some_and(|signals| signals.pending_mask() & mask != 0)
 }

@@ -9,14 +9,16 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::{SignalStatus, signal_bit};
 use crate::engine::siginfo::Siginfo;
-use crate::engine::tasks::{ExitAction, Process, ProcessId, ThreadId, Wait};
-use crate::engine::{Engine, arch, sys};
+use crate::engine::signalfd::has_pending_signal;
+use crate::engine::turn::ignore_esrch;
+use crate::engine::{
+    Action, Call, CallResult, Engine, ExitAction, Process, ProcessId, Thread, ThreadId, Wait, arch, sys,
+};
 
 impl Engine {
-    pub(crate) fn handle_signal(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_signal(&mut self, call: &Call) -> CallResult {
         match call.number {
             S::signalfd | S::signalfd4 => self.handle_signalfd(call),
             S::pause => Ok(wait_for_signal(self, call, None)),
@@ -30,7 +32,7 @@ impl Engine {
     }
 
     /// Handles `rt_sigaction`, and records whether the process sets `SA_NOCLDSTOP` for `SIGCHLD`.
-    pub(crate) fn handle_sigaction(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_sigaction(&mut self, call: &Call) -> CallResult {
         if call.int_arg(0) == libc::SIGCHLD && call.args[1] != 0 {
             // `sa_flags` follows the handler address.
             let flags = call.memory().read_u64(call.args[1] + 8)?;
@@ -40,9 +42,9 @@ impl Engine {
     }
 
     /// Handles `rt_sigtimedwait`, which waits for signals that are otherwise blocked.
-    fn handle_sigtimedwait(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_sigtimedwait(&mut self, call: &Call) -> CallResult {
         let wait_mask = call.memory().read_u64(call.args[0])?;
-        if SignalStatus::read(call.tid).is_some_and(|signals| signals.pending_mask() & wait_mask != 0) {
+        if has_pending_signal(call.tid, wait_mask) {
             return Ok(call.pass_then(finish_sigtimedwait));
         }
         let deadline = match call.args[2] {
@@ -54,7 +56,7 @@ impl Engine {
     }
 
     /// Handles `kill` and the related system calls.
-    fn send_signal(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn send_signal(&mut self, call: &Call) -> CallResult {
         let target_id = call.int_arg(0);
         if matches!(call.number, S::kill) && call.int_arg(1) == 0 && self.tasks.is_zombie(call.node, target_id) {
             return Ok(Action::Return(0));
@@ -65,7 +67,7 @@ impl Engine {
             S::pidfd_send_signal => {
                 (self.tasks.find_process(call.node, self.virtual_pid_from_pidfd(call, target_id)?)?, call.int_arg(1))
             }
-            S::tkill => (self.tasks.threads[&self.tasks.find_thread(call.node, target_id)?].process, call.int_arg(1)),
+            S::tkill => (self.tasks[self.tasks.find_thread(call.node, target_id)?].process, call.int_arg(1)),
             // tgkill, rt_tgsigqueueinfo
             _ => (self.tasks.find_process(call.node, target_id)?, call.int_arg(2)),
         };
@@ -75,16 +77,16 @@ impl Engine {
         if signal == libc::SIGKILL {
             self.release_all_robust_mutexes(process);
         }
-        let pid = self.tasks.processes[&process].pid.as_raw() as u64;
+        let pid = self.tasks[process].pid.as_raw() as u64;
         let registers = match call.number {
             S::pidfd_send_signal => call.entry_registers,
             S::tkill => {
-                let thread = self.tasks.find_thread(call.node, target_id)?;
-                call.with_args(|args| args[0] = self.tasks.threads[&thread].tid.as_raw() as u64)
+                let tid = self.tasks.host_tid(call.node, target_id)?;
+                call.with_args(|args| args[0] = tid.as_raw() as u64)
             }
             S::tgkill | S::rt_tgsigqueueinfo => {
-                let thread = self.tasks.find_thread(call.node, call.int_arg(1))?;
-                call.with_args(|args| (args[0], args[1]) = (pid, self.tasks.threads[&thread].tid.as_raw() as u64))
+                let tid = self.tasks.host_tid(call.node, call.int_arg(1))?;
+                call.with_args(|args| (args[0], args[1]) = (pid, tid.as_raw() as u64))
             }
             _ => call.with_args(|args| args[0] = pid),
         };
@@ -92,7 +94,7 @@ impl Engine {
     }
 
     /// Handles a `kill` that targets a process group, or every process on the node except the caller.
-    fn signal_group(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn signal_group(&mut self, call: &Call) -> CallResult {
         let (target_id, signal) = (call.int_arg(0), call.int_arg(1));
         let group = if target_id == 0 { self.process(call).pgid } else { -target_id };
         let is_broadcast = target_id == -1;
@@ -103,26 +105,23 @@ impl Engine {
             return Err(Errno::ESRCH.into());
         }
         // Signal the caller last, because the signal may terminate it.
-        let (caller_targets, other_targets): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
-        for id in other_targets {
+        for &id in targets.iter().filter(|&&id| id != call.process) {
             if !self.apply_job_control_signal(id, signal) {
-                let pid = self.tasks.processes[&id].pid.as_raw() as u64;
+                let pid = self.tasks[id].pid.as_raw() as u64;
                 self.inject_syscall(call, S::kill, &[pid, signal as u64])?;
                 self.after_signal_sent(id)?;
             }
         }
-        match caller_targets.first() {
-            Some(&id) if !self.apply_job_control_signal(id, signal) => {
-                let pid = self.tasks.processes[&id].pid.as_raw() as u64;
-                Ok(Action::PassToKernelThen(call.with_args(|args| args[0] = pid), ExitAction::SignalSent(id)))
-            }
-            _ => Ok(Action::Yield),
+        if !targets.contains(&call.process) || self.apply_job_control_signal(call.process, signal) {
+            return Ok(Action::Yield);
         }
+        let pid = self.process(call).pid.as_raw() as u64;
+        Ok(Action::PassToKernelThen(call.with_args(|args| args[0] = pid), ExitAction::SignalSent(call.process)))
     }
 
     /// Updates the engine after the kernel has sent a signal. The recipient runs next. If the signal killed the
     /// recipient, it is removed before any other thread runs.
-    pub(crate) fn after_signal_sent(&mut self, target: ProcessId) -> Result<(), CallError> {
+    pub(crate) fn after_signal_sent(&mut self, target: ProcessId) -> CallResult<()> {
         let Some(process) = self.tasks.processes.get(&target) else { return Ok(()) };
         // SIGKILL takes effect immediately, even on a stopped process.
         let is_dying =
@@ -138,28 +137,20 @@ impl Engine {
     /// Returns the virtual PID of the process that a pidfd refers to. The process can be a child that has exited.
     pub(crate) fn virtual_pid_from_pidfd(&self, call: &Call, pidfd: i32) -> Result<i32, Errno> {
         let pid = host_pid_from_pidfd(call, pidfd)?;
-        let zombie_child = self.tasks.processes[&call.process]
-            .zombie_children
-            .iter()
-            .find(|(_, zombie_child)| zombie_child.pid == pid);
-        let find_live_process =
-            || self.tasks.processes.values().find(|process| process.pid == pid && process.node == call.node);
-        zombie_child
-            .map(|(&virtual_pid, _)| virtual_pid)
-            .or_else(|| find_live_process().map(|process| process.virtual_pid))
-            .ok_or(Errno::ECHILD)
+        let zombie_children = &self.tasks[call.process].zombie_children;
+        if let Some((&virtual_pid, _)) = zombie_children.iter().find(|(_, child)| child.pid == pid) {
+            return Ok(virtual_pid);
+        }
+        let live_process = self.tasks.node_processes(call.node).find(|process| process.pid == pid);
+        live_process.map(|process| process.virtual_pid).ok_or(Errno::ECHILD)
     }
 
     /// Handles a signal that is about to be delivered to a thread. Returns the signal to deliver, or 0 if the engine
     /// has handled it.
     pub(crate) fn prepare_signal_delivery(&mut self, id: ThreadId, signal: i32) -> Result<i32, Error> {
-        let thread = self.thread(id);
-        let (tid, process, entry_registers) = (thread.tid, thread.process, thread.entry_registers);
-        if let Some(restart_errno) = thread.restart_code.take() {
-            crate::engine::turn::ignore_esrch(ptrace::setregs(
-                tid,
-                arch::finish_syscall(&entry_registers, -restart_errno),
-            ))?;
+        let Thread { tid, process, entry_registers, .. } = self.tasks[id];
+        if let Some(restart_errno) = self.thread(id).restart_code.take() {
+            ignore_esrch(ptrace::setregs(tid, arch::finish_syscall(&entry_registers, -restart_errno)))?;
         }
         if signal == libc::SIGSTOP {
             // Only the engine sends a real SIGSTOP, which it uses to inspect a thread.
@@ -178,17 +169,17 @@ impl Engine {
         if is_fatal {
             self.release_all_robust_mutexes(process);
         }
-        if signal_status.is_some_and(|signal_status| signal_status.caught_mask & signal_bit(signal) != 0)
+        if signal_status.is_some_and(|status| status.catches(signal))
             && let Some(transfer) = self.thread(id).partial_transfer.take()
         {
             // The thread was about to continue a long write. As on Linux, the write returns before the handler runs.
-            crate::engine::turn::ignore_esrch(ptrace::setregs(
+            ignore_esrch(ptrace::setregs(
                 tid,
                 arch::finish_syscall(&entry_registers, transfer.bytes_transferred as i64),
             ))?;
         }
         if let Some(info) = info {
-            crate::engine::turn::ignore_esrch(sys::set_siginfo(tid, &info))?;
+            ignore_esrch(sys::set_siginfo(tid, &info))?;
         }
         Ok(signal)
     }
@@ -207,7 +198,7 @@ impl Engine {
     /// Sends the postponed signals of a thread again.
     pub(crate) fn resend_postponed_signals(&mut self, call: &Call) {
         for signal in self.signals.postponed_signals_for(call.thread) {
-            sys::signal_thread(self.tasks.processes[&call.process].pid, call.tid, signal);
+            sys::signal_thread(self.tasks[call.process].pid, call.tid, signal);
             self.signals.mark_maybe_pending(call.process);
         }
     }
@@ -225,9 +216,7 @@ impl Engine {
             );
         }
         let signal_status = if is_stop_signal(signal) { SignalStatus::read(pid) } else { None };
-        let Some(signal_status) =
-            signal_status.filter(|signal_status| signal_status.caught_mask & signal_bit(signal) == 0)
-        else {
+        let Some(signal_status) = signal_status.filter(|status| !status.catches(signal)) else {
             return false;
         };
         if !is_stopped && (signal == libc::SIGSTOP || !signal_status.ignores(signal)) {
@@ -285,7 +274,7 @@ fn wait_for_signal(engine: &mut Engine, call: &Call, mask: Option<u64>) -> Actio
 }
 
 /// Translates the `siginfo_t` that `rt_sigtimedwait` wrote to the program's memory.
-fn finish_sigtimedwait(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_sigtimedwait(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result > 0 && call.args[1] != 0 {
         let info = engine.translate_siginfo(call.process, Siginfo(call.memory().read(call.args[1])?));
         call.memory().write(call.args[1], &info.0)?;

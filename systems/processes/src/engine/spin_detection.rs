@@ -25,13 +25,11 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{PAUSE_INSTRUCTION, RESUME_FLAG, Registers, reads_flags};
+use crate::engine::arch::{PAUSE_INSTRUCTION, RESUME_FLAG, reads_flags};
 use crate::engine::endless_loops::{CodeLocation, ProofError, code_location, locations_visited_once, prove_endless};
-use crate::engine::memory::Memory;
 use crate::engine::sys::{self, ResumeMode, StopReason};
-use crate::engine::tasks::{Thread, ThreadId, Wait};
-use crate::engine::turn::ignore_esrch;
+use crate::engine::turn::{ignore_esrch, resume_past_interrupts};
+use crate::engine::{Engine, Memory, Registers, Thread, ThreadId, Wait};
 
 /// The maximum length, in instructions, of a loop that gets a breakpoint. An interpreter needs hundreds of instructions
 /// for an empty loop. Each further inspection of a thread extends the search by this many instructions.
@@ -89,20 +87,20 @@ impl Engine {
         id: ThreadId,
         time_since_syscall: Duration,
     ) -> Result<StepOutcome, Error> {
-        let tid = self.tasks.threads[&id].tid;
+        let tid = self.tasks[id].tid;
         if !self.can_be_unblocked(id) {
             return Ok(StepOutcome::Continue);
         }
         if self.is_polling_clock(id) {
             return Ok(self.preempt_if_overdue(id, time_since_syscall));
         }
-        self.thread(id).spin_inspection_count =
-            (self.tasks.threads[&id].spin_inspection_count + 1).min(MAX_INSPECTIONS);
-        let (max_steps, memory) =
-            (MAX_LOOP_INSTRUCTIONS * self.tasks.threads[&id].spin_inspection_count as usize, Memory(tid));
+        let inspection_count = &mut self.thread(id).spin_inspection_count;
+        *inspection_count = (*inspection_count + 1).min(MAX_INSPECTIONS);
+        let max_steps = MAX_LOOP_INSTRUCTIONS * *inspection_count as usize;
+        let memory = Memory(tid);
         let mut register_trace = vec![read_registers(tid)?];
         let loop_length = loop {
-            if let stop_outcome @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
+            if let Some(stop_outcome) = self.single_step(id, 1)? {
                 return Ok(stop_outcome);
             }
             let current_registers = read_registers(tid)?;
@@ -116,7 +114,7 @@ impl Engine {
         };
         let (mut has_counter, initial_vector_registers) = (false, vector_registers(tid)?);
         for step in 1..=CONFIRMATION_ITERATIONS * loop_length {
-            if let stop_outcome @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
+            if let Some(stop_outcome) = self.single_step(id, 1)? {
                 return Ok(stop_outcome);
             }
             let current_registers = read_registers(tid)?;
@@ -142,12 +140,12 @@ impl Engine {
             addresses().find(|&address| memory.read(address).is_ok_and(|code| code == PAUSE_INSTRUCTION));
         let address = pause_address.or(addresses().max()).expect("the instruction path is not empty");
         while read_registers(tid)?.rip != address {
-            if let stop_outcome @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
+            if let Some(stop_outcome) = self.single_step(id, 1)? {
                 return Ok(stop_outcome);
             }
         }
         let spin_loop = SpinLoop { address, loop_length };
-        let known_loops = &mut self.tasks.process_mut(self.tasks.threads[&id].process).spin_loops;
+        let known_loops = &mut self.tasks.process_mut(self.tasks[id].process).spin_loops;
         if known_loops.iter().all(|known_loop| known_loop.address != address) && known_loops.len() < MAX_BREAKPOINTS {
             known_loops.push(spin_loop);
         }
@@ -162,7 +160,7 @@ impl Engine {
         register_trace: &[Registers],
         time_since_syscall: Duration,
     ) -> Result<StepOutcome, Error> {
-        let tid = self.tasks.threads[&id].tid;
+        let tid = self.tasks[id].tid;
         let start_registers = read_registers(tid)?;
         if !register_trace
             .iter()
@@ -190,12 +188,12 @@ impl Engine {
     /// Checks whether a thread at a spin loop's breakpoint is still spinning, by stepping through one iteration.
     /// Suspends the thread if so.
     pub(crate) fn recheck_spin_loop(&mut self, id: ThreadId, spin_loop: SpinLoop) -> Result<StepOutcome, Error> {
-        let tid = self.tasks.threads[&id].tid;
+        let tid = self.tasks[id].tid;
         let start_registers = read_registers(tid)?;
         // Clear the breakpoints so that they do not interrupt the iteration.
         sys::set_breakpoints(tid, &[]);
         self.thread(id).breakpoint_count = 0;
-        if let stop_outcome @ StepOutcome::Stopped(..) = self.single_step(id, spin_loop.loop_length)? {
+        if let Some(stop_outcome) = self.single_step(id, spin_loop.loop_length)? {
             return Ok(stop_outcome);
         }
         if read_registers(tid)? == start_registers && self.can_be_unblocked(id) {
@@ -206,8 +204,8 @@ impl Engine {
 
     /// Returns the known spin loop at the thread's current instruction, if there is one.
     pub(crate) fn known_spin_loop(&self, id: ThreadId) -> Result<Option<SpinLoop>, Error> {
-        let thread = &self.tasks.threads[&id];
-        let known_loops = &self.tasks.processes[&thread.process].spin_loops;
+        let thread = &self.tasks[id];
+        let known_loops = &self.tasks[thread.process].spin_loops;
         if known_loops.is_empty() {
             return Ok(None);
         }
@@ -218,9 +216,9 @@ impl Engine {
     /// Sets breakpoints on the known spin loops before a thread resumes. If the thread is stopped at one of them, the
     /// resume flag lets it continue past that breakpoint.
     pub(crate) fn set_spin_breakpoints(&mut self, id: ThreadId) -> Result<(), Error> {
-        let thread = &self.tasks.threads[&id];
+        let thread = &self.tasks[id];
         let tid = thread.tid;
-        let spin_loops = &self.tasks.processes[&thread.process].spin_loops;
+        let spin_loops = &self.tasks[thread.process].spin_loops;
         if spin_loops.len() == thread.breakpoint_count {
             return Ok(());
         }
@@ -244,7 +242,7 @@ impl Engine {
 
     /// Preempts a thread that is not known to spin. This is a last resort before the watchdog kills the thread.
     fn preempt_if_overdue(&mut self, id: ThreadId, time_since_syscall: Duration) -> StepOutcome {
-        let node = self.tasks.threads[&id].node;
+        let node = self.tasks[id].node;
         let is_repeat_preemption_due = self.nodes[node.0].unsupported_features.contains(&PREEMPTION_FEATURE)
             && time_since_syscall >= REPEATED_PREEMPTION_INTERVAL;
         if !is_repeat_preemption_due && time_since_syscall < self.limits.silence / 2 {
@@ -264,15 +262,15 @@ impl Engine {
     ) -> Result<StepOutcome, Error> {
         let mut points = Vec::from_iter(points);
         points.sort_by_key(|&(rsp, rip)| (Reverse(rsp), rip));
-        let Some(index) = (self.tasks.threads[&id].yield_count * YIELD_POINT_STRIDE).checked_rem(points.len()) else {
+        let Some(index) = (self.tasks[id].yield_count * YIELD_POINT_STRIDE).checked_rem(points.len()) else {
             return Ok(self.preempt_if_overdue(id, time_since_syscall));
         };
         for _ in 0..=MAX_LOOP_INSTRUCTIONS * MAX_INSPECTIONS as usize {
-            if code_location(&read_registers(self.tasks.threads[&id].tid)?) == points[index] {
+            if code_location(&read_registers(self.tasks[id].tid)?) == points[index] {
                 self.thread(id).yield_count += 1;
                 return Ok(self.yield_to_other_threads(id));
             }
-            if let stop_outcome @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
+            if let Some(stop_outcome) = self.single_step(id, 1)? {
                 return Ok(stop_outcome);
             }
         }
@@ -287,32 +285,26 @@ impl Engine {
         StepOutcome::Suspended
     }
 
-    /// Single-steps a thread through the given number of instructions.
-    fn single_step(&mut self, id: ThreadId, instruction_count: usize) -> Result<StepOutcome, Error> {
-        let tid = self.tasks.threads[&id].tid;
-        let mut remaining_steps = instruction_count;
-        while remaining_steps > 0 {
-            ignore_esrch(sys::resume(tid, ResumeMode::Step, 0))?;
-            match sys::wait(Some(tid)).map_err(Error::system("waiting for a program"))? {
-                // A late interruption by the watchdog arrives before the instruction has run.
-                (_, StopReason::Signal(libc::SIGSTOP)) => {}
-                (_, StopReason::Signal(libc::SIGTRAP)) if is_step_trap(tid) => {
-                    self.log_single_step(id);
-                    remaining_steps -= 1;
-                }
-                (tid, stop) => return Ok(StepOutcome::Stopped(tid, stop)),
+    /// Single-steps a thread through the given number of instructions. Returns an outcome only if it stops early.
+    fn single_step(&mut self, id: ThreadId, instruction_count: usize) -> Result<Option<StepOutcome>, Error> {
+        let tid = self.tasks[id].tid;
+        for _ in 0..instruction_count {
+            // A late interruption by the watchdog arrives before the instruction has run.
+            match resume_past_interrupts(tid, ResumeMode::Step, Some(tid))? {
+                (_, StopReason::Signal(libc::SIGTRAP)) if is_step_trap(tid) => self.log_single_step(id),
+                (tid, stop) => return Ok(Some(StepOutcome::Stopped(tid, stop))),
             }
         }
-        Ok(StepOutcome::Continue)
+        Ok(None)
     }
 
     /// Returns whether another thread of the node or a timer signal could change the state that this thread observes.
     fn can_be_unblocked(&self, id: ThreadId) -> bool {
-        let thread = &self.tasks.threads[&id];
+        let thread = &self.tasks[id];
         let may_run = |wait: &Option<Wait>| !matches!(wait, Some(Wait::ChildExit | Wait::VforkChild(_)));
         let has_other_threads =
             self.tasks.node_threads(thread.node).any(|(other_id, thread)| other_id != id && may_run(&thread.wait));
-        has_other_threads || !self.tasks.processes[&thread.process].timers.is_empty()
+        has_other_threads || !self.tasks[thread.process].timers.is_empty()
     }
 }
 

@@ -3,32 +3,28 @@
 use std::collections::VecDeque;
 use std::fs::File;
 use std::io;
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::fs::MetadataExt;
 use std::process::{Command, Stdio};
 
 use nix::errno::Errno;
-use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::libc;
 use nix::sys::personality::{self, Persona};
 use nix::sys::ptrace::{self, Options};
 use nix::unistd::Pid;
-use seccompiler::{
-    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch,
-};
+use seccompiler::SeccompCmpArgLen::{Dword, Qword};
+use seccompiler::{BpfProgram, SeccompAction, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch};
 
-use crate::Error;
 use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL_INSTRUCTION};
 use crate::engine::direct_calls::stub_filter_prefix;
 use crate::engine::dispatch::PASSTHROUGH_SYSCALLS;
-use crate::engine::memory::Memory;
 use crate::engine::stdio::StdioPipes;
 use crate::engine::sys::{
     self, CLOCK_PAGE_FD, ExecImage, Exit, ResumeMode, SpawnConfig, StopReason, UNTRACED_EXIT_FLAG,
 };
-use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
-use crate::engine::{Engine, portable};
-use crate::program::{NodeId, Program};
+use crate::engine::transfer::set_nonblocking;
+use crate::engine::{Engine, Memory, Process, ProcessId, Thread, ThreadId, portable, random};
+use crate::{Error, NodeId, Program};
 
 impl Engine {
     /// Returns whether address space layout randomization can be disabled on this host. Docker's default seccomp
@@ -46,7 +42,7 @@ impl Engine {
         let start_error = start_error(program);
         let log = self.open_output(node).map_err(start_error)?;
         let node_state = &mut self.nodes[node.0];
-        node_state.rng = crate::engine::random::node_rng(self.seed, node.0, node_state.start_count);
+        node_state.rng = random::node_rng(self.seed, node.0, node_state.start_count);
         node_state.start_count += 1;
         let stderr = log.try_clone().map_err(start_error)?;
         let (stdin, stdout, pipes) = if program.has_piped_stdio {
@@ -81,20 +77,20 @@ impl Engine {
         let exec_plan = node_state.plan_initial_exec(&path, &start_dir).map_err(|errno| start_error(errno.into()))?;
         let program = Program { path, ..program.clone() };
         let program = &self.variables.iter().fold(program, |program, (name, value)| program.env(name, value));
-        let landlock = node_state.files.landlock_ruleset();
+        let landlock_ruleset = node_state.files.landlock_ruleset();
         let mut command = Command::new(&program.path);
         command.current_dir(start_dir).stdin(stdin).stdout(stdout).stderr(stderr);
         let image = ExecImage::new(program, exec_plan).map_err(start_error)?;
-        let filter = build_seccomp_filter(&image, self.hides_host_details).map_err(start_error)?;
+        let seccomp_filter = build_seccomp_filter(&image, self.hides_host_details).map_err(start_error)?;
         sys::configure_tracing(
             &mut command,
             SpawnConfig {
                 node_dir: File::open(&node_state.dir).map_err(start_error)?.into(),
                 clock_page_fd: node_state.clock.page_fd(),
-                channel_fd: self.descriptor_channel.sender(),
-                seccomp_filter: filter,
+                channel_fd: self.descriptor_channel.sender.as_raw_fd(),
+                seccomp_filter,
                 max_file_size_bytes: self.limits.written_bytes,
-                landlock_ruleset: landlock,
+                landlock_ruleset,
                 image,
                 resets_inherited_state: self.hides_host_details,
             },
@@ -144,7 +140,7 @@ impl Engine {
     /// Maps the clock pages into a newly loaded program, redirects its vDSO clock functions, and replaces its
     /// `AT_RANDOM` bytes with seeded ones.
     pub(crate) fn prepare_loaded_program(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { tid, node, .. } = self.tasks.threads[&id];
+        let Thread { tid, node, .. } = self.tasks[id];
         let memory = Memory(tid);
         let prepare_error = || Error::system("preparing a program");
         for (address, prot, offset) in [
@@ -160,7 +156,7 @@ impl Engine {
         for &(aux_type, value) in &auxv {
             match aux_type {
                 libc::AT_RANDOM => {
-                    let bytes = crate::engine::random::random_bytes(&mut self.nodes[node.0].rng, 16);
+                    let bytes = random::random_bytes(&mut self.nodes[node.0].rng, 16);
                     memory.write(value, &bytes).map_err(prepare_error())?;
                 }
                 libc::AT_SYSINFO_EHDR => self.vdso.redirect_clock_functions(tid, value).map_err(prepare_error())?,
@@ -187,7 +183,7 @@ fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
     let input = File::from(OwnedFd::from(stdin_writer));
     let output = File::from(OwnedFd::from(stdout_reader));
     for file in [&input, &output] {
-        fcntl(file, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
+        set_nonblocking(file, true)?;
     }
     let pipes = StdioPipes {
         input: Some(input),
@@ -219,22 +215,21 @@ fn build_seccomp_filter(image: &ExecImage, hides_host_details: bool) -> io::Resu
     };
     let arg_equals = |arg_index, arg_width, value| condition(arg_index, arg_width, SeccompCmpOp::Eq, value);
     let arg_masked_equals = |arg_index, flag: i32, value: i32| {
-        condition(arg_index, SeccompCmpArgLen::Dword, SeccompCmpOp::MaskedEq(flag as u64), value as u64)
+        condition(arg_index, Dword, SeccompCmpOp::MaskedEq(flag as u64), value as u64)
     };
     let mmap_rules = vec![
         arg_masked_equals(2, libc::PROT_WRITE, 0)?,
         arg_masked_equals(3, libc::MAP_SHARED, 0)?,
         arg_masked_equals(3, libc::MAP_ANONYMOUS, libc::MAP_ANONYMOUS)?,
-        arg_equals(4, SeccompCmpArgLen::Dword, CLOCK_PAGE_FD as u64)?,
+        arg_equals(4, Dword, CLOCK_PAGE_FD as u64)?,
     ];
-    let initial_execve = (libc::SYS_execve, vec![arg_equals(0, SeccompCmpArgLen::Qword, image.path_address())?]);
-    let load_failure_rule = condition(0, SeccompCmpArgLen::Qword, SeccompCmpOp::Ge, UNTRACED_EXIT_FLAG)?;
-    let prlimit_self = (libc::SYS_prlimit64, vec![arg_equals(0, SeccompCmpArgLen::Dword, 0)?]);
-    let fcntl_rules = [libc::F_GETFD, libc::F_SETFD, libc::F_GETFL]
-        .map(|command| arg_equals(1, SeccompCmpArgLen::Dword, command as u64));
+    let initial_execve = (libc::SYS_execve, vec![arg_equals(0, Qword, image.path_address())?]);
+    let load_failure_rule = condition(0, Qword, SeccompCmpOp::Ge, UNTRACED_EXIT_FLAG)?;
+    let prlimit_self = (libc::SYS_prlimit64, vec![arg_equals(0, Dword, 0)?]);
+    let fcntl_rules = [libc::F_GETFD, libc::F_SETFD, libc::F_GETFL].map(|command| arg_equals(1, Dword, command as u64));
     let fcntl_flags = (libc::SYS_fcntl, fcntl_rules.into_iter().collect::<io::Result<_>>()?);
     let kernel_calls = PASSTHROUGH_SYSCALLS.into_iter().flatten().map(|call| (i64::from(call.id()), Vec::new()));
-    let not_sigchld_rule = condition(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, libc::SIGCHLD as u64)?;
+    let not_sigchld_rule = condition(0, Dword, SeccompCmpOp::Ne, libc::SIGCHLD as u64)?;
     let sigaction = (libc::SYS_rt_sigaction, vec![not_sigchld_rule]);
     let failure_exit = (libc::SYS_exit_group, vec![load_failure_rule]);
     let rules = kernel_calls

@@ -5,8 +5,7 @@ use std::fs::File;
 use std::io::{Read, Write};
 
 use crate::engine::Engine;
-use crate::event::Event;
-use crate::program::NodeId;
+use crate::{Event, NodeId};
 
 /// The engine's ends of the pipes for a program's standard input and output.
 #[derive(Debug)]

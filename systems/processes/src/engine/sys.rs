@@ -26,9 +26,10 @@ use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg};
 use nix::unistd::Pid;
 use seccompiler::BpfProgram;
 
+use crate::Program;
+use crate::engine::portable::limits::reset_soft_limits;
 use crate::engine::scripts::ExecPlan;
 use crate::engine::siginfo::Siginfo;
-use crate::program::Program;
 
 /// The reserved descriptor through which a traced process accesses its node's directory.
 pub(crate) const NODE_DIR_FD: RawFd = 1021;
@@ -88,9 +89,9 @@ impl ExecImage {
         strings.extend(arguments.collect::<Result<Vec<_>, _>>()?);
         let to_pointer_array =
             |strings: &[CString]| strings.iter().map(|text| text.as_ptr() as usize).chain([0]).collect();
-        let (arguments, envp) = (to_pointer_array(&strings), to_pointer_array(&env_strings));
+        let (argv, envp) = (to_pointer_array(&strings), to_pointer_array(&env_strings));
         strings.extend(env_strings);
-        Ok(ExecImage { path, _strings: strings, argv: arguments, envp })
+        Ok(ExecImage { path, _strings: strings, argv, envp })
     }
 
     /// Returns the address of the path. The address is also valid in the forked child until `execve` loads the program.
@@ -109,7 +110,7 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
             setrlimit(resource, max, max)
         };
         if config.resets_inherited_state {
-            crate::engine::portable::limits::reset_soft_limits()?;
+            reset_soft_limits()?;
             // For example, `nohup` and background jobs of a shell ignore signals.
             for signal in 1..=libc::SIGSYS {
                 // SAFETY: the default action runs no code in this process. The call fails for `SIGKILL` and `SIGSTOP`.
@@ -149,12 +150,12 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
         ])?;
         set_limit(Resource::RLIMIT_NOFILE, MAX_OPEN_FILES)?;
         seccompiler::apply_filter(&config.seccomp_filter).map_err(|_| io::Error::last_os_error())?;
-        let ExecImage { path, argv: arguments, envp: env_pointers, .. } = &config.image;
+        let ExecImage { path, argv, envp, .. } = &config.image;
         // From here on, most system calls fail until the engine traces them. That includes the calls with which the
         // standard library reports errors.
         // SAFETY: both arrays are null-terminated, and `config` owns the strings that they point to.
         unsafe {
-            libc::execve(path.as_ptr(), arguments.as_ptr().cast(), env_pointers.as_ptr().cast());
+            libc::execve(path.as_ptr(), argv.as_ptr().cast(), envp.as_ptr().cast());
             libc::syscall(libc::SYS_exit_group, UNTRACED_EXIT_FLAG | Errno::last_raw() as u64);
         }
         Err(io::Error::last_os_error())
@@ -344,18 +345,9 @@ pub(crate) fn receive_descriptor(socket: BorrowedFd) -> Result<Option<OwnedFd>, 
     let Some(ControlMessageOwned::ScmRights(raw_fds)) = message.cmsgs()?.next() else { return Ok(None) };
     // SAFETY: `recvmsg` has just opened each of these descriptors in this process. nix does not close them, and each
     // number is converted only once.
-    let mut descriptors: Vec<OwnedFd> = raw_fds.into_iter().map(|raw_fd| unsafe { take_ownership(raw_fd) }).collect();
+    let mut descriptors: Vec<OwnedFd> =
+        raw_fds.into_iter().map(|raw_fd| unsafe { OwnedFd::from_raw_fd(raw_fd) }).collect();
     Ok(descriptors.pop().filter(|_| descriptors.is_empty()))
-}
-
-/// Takes ownership of a descriptor that was received by `SCM_RIGHTS`.
-///
-/// # Safety
-///
-/// `raw_fd` must be an open descriptor that nothing else owns. No other code may use or close it afterward.
-unsafe fn take_ownership(raw_fd: RawFd) -> OwnedFd {
-    // SAFETY: the caller guarantees that the descriptor is open and has no other owner.
-    unsafe { OwnedFd::from_raw_fd(raw_fd) }
 }
 
 /// Sends a signal, which may be a real-time signal, to the process that contains this thread.

@@ -2,9 +2,8 @@
 
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::Call;
-use crate::program::NodeId;
+use crate::NodeId;
+use crate::engine::{Call, Engine};
 
 impl Engine {
     pub(crate) fn count_call(&mut self, call: &Call) {

@@ -7,14 +7,14 @@
 
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use crate::NodeId;
 use crate::engine::identity::VIRTUAL_UID;
-use crate::engine::node::Node;
+use crate::engine::random::random_uuid;
 use crate::engine::sockets::dns::RESOLVER_FILES;
 use crate::engine::stable_hash::hash_name;
 use crate::engine::time::to_clock_ticks;
-use crate::program::{NODE_DIR_PATH, NodeId};
+use crate::engine::{Action, Call, CallResult, Engine, Node};
+use crate::program::NODE_DIR_PATH;
 
 /// The kernel release that `uname` reports. This release has every feature that the engine offers to programs.
 const KERNEL_RELEASE: &str = "6.1.0";
@@ -112,9 +112,9 @@ impl Engine {
                      processes {process_count}\nprocs_running 1\nprocs_blocked 0\n"
                 )
             }
-            "/proc/sys/kernel/random/boot_id" => format!("{}\n", self.node(call).clock.boot_id()),
+            "/proc/sys/kernel/random/boot_id" => format!("{}\n", self.node(call).clock.boot_id),
             "/proc/sys/kernel/random/uuid" => {
-                format!("{}\n", crate::engine::random::random_uuid(&mut self.node(call).rng))
+                format!("{}\n", random_uuid(&mut self.node(call).rng))
             }
             _ => return self.emulate_process_file(call, path),
         })
@@ -129,7 +129,7 @@ impl Engine {
     }
 
     /// Handles `uname`. Programs identify their node by the host name that this call returns.
-    pub(crate) fn handle_uname(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_uname(&mut self, call: &Call) -> CallResult {
         let name = self.node(call).machine.name.clone();
         let mut utsname = Vec::new();
         for text in ["Linux", &name, KERNEL_RELEASE, KERNEL_VERSION, "x86_64", "(none)"] {

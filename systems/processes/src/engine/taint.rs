@@ -9,8 +9,7 @@ use iced_x86::{
     UsedMemory, UsedRegister,
 };
 
-use crate::engine::arch::Registers;
-use crate::engine::memory::Memory;
+use crate::engine::{Memory, Registers};
 
 /// An instruction that a thread is about to execute.
 pub(crate) struct DecodedInstruction {
@@ -27,7 +26,7 @@ pub(crate) struct Taint {
     /// The tainted bits of `RFLAGS`.
     flags: u32,
     /// The addresses of the tainted memory bytes.
-    memory_addresses: BTreeSet<u64>,
+    pub(crate) memory_addresses: BTreeSet<u64>,
 }
 
 impl DecodedInstruction {
@@ -62,12 +61,8 @@ impl DecodedInstruction {
             let address = operand.virtual_address(0, |register, _, _| register_value(registers, register))?;
             (operand.memory_size().size() > 0).then_some((operand, address))
         };
-        let memory = info.used_memory().iter().map(resolve_operand).collect::<Option<_>>()?;
-        Some(DecodedInstruction {
-            instruction,
-            used_registers: info.used_registers().to_vec(),
-            memory_operands: memory,
-        })
+        let memory_operands = info.used_memory().iter().map(resolve_operand).collect::<Option<_>>()?;
+        Some(DecodedInstruction { instruction, used_registers: info.used_registers().to_vec(), memory_operands })
     }
 
     /// Returns the address and size of each memory operand that the instruction may read.
@@ -101,10 +96,6 @@ impl Taint {
         if old_registers.eflags != new_registers.eflags {
             self.flags = u32::MAX;
         }
-    }
-
-    pub(crate) fn taint_addresses(&mut self, addresses: Vec<u64>) {
-        self.memory_addresses.extend(addresses);
     }
 
     pub(crate) fn is_memory_tainted(&self, address: u64, size: usize) -> bool {

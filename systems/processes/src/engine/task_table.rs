@@ -7,17 +7,16 @@
 //!   deterministic.
 //! - Its *tid* is the thread ID on the host, which `ptrace` and `waitpid` use. The tid differs between runs.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Index;
 use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::libc;
 use nix::unistd::Pid;
 
-use crate::engine::calls::Call;
-use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId, Wait};
-use crate::program::NodeId;
+use crate::NodeId;
+use crate::engine::{Call, Process, ProcessId, Thread, ThreadId};
 
 /// The live processes and threads of all nodes.
 #[derive(Debug, Default)]
@@ -31,7 +30,25 @@ pub(crate) struct TaskTable {
     // IDs start at 1 and are never reused, even after a node restarts.
     last_id: u64,
     // New threads whose first stop arrived before their parent's clone event. They are not in `threads` yet.
-    early_stops: BTreeSet<Pid>,
+    pub(crate) early_stops: BTreeSet<Pid>,
+}
+
+/// Looks up a live thread. Panics if the thread has exited.
+impl Index<ThreadId> for TaskTable {
+    type Output = Thread;
+
+    fn index(&self, id: ThreadId) -> &Thread {
+        &self.threads[&id]
+    }
+}
+
+/// Looks up a live process. Panics if the process has exited.
+impl Index<ProcessId> for TaskTable {
+    type Output = Process;
+
+    fn index(&self, id: ProcessId) -> &Process {
+        &self.processes[&id]
+    }
 }
 
 impl TaskTable {
@@ -61,22 +78,10 @@ impl TaskTable {
     pub(crate) fn remove_thread(&mut self, id: ThreadId) -> Option<Thread> {
         let thread = self.threads.remove(&id)?;
         // The tid may already belong to another thread.
-        if let Entry::Occupied(entry) = self.ids_by_tid.entry(thread.tid)
-            && *entry.get() == id
-        {
-            entry.remove();
+        if self.id_by_tid(thread.tid) == Some(id) {
+            self.ids_by_tid.remove(&thread.tid);
         }
         Some(thread)
-    }
-
-    /// Records that `waitpid` reported a stop of a thread that is not in the table yet.
-    pub(crate) fn record_early_stop(&mut self, tid: Pid) {
-        self.early_stops.insert(tid);
-    }
-
-    /// Returns whether the first stop of a new thread has already been reported, and clears the record.
-    pub(crate) fn take_early_stop(&mut self, tid: Pid) -> bool {
-        self.early_stops.remove(&tid)
     }
 
     /// Returns a live thread. Panics if the thread has exited.
@@ -170,10 +175,7 @@ impl TaskTable {
 
     /// Returns the process whose address space `process` runs in: its parent after `vfork`, and otherwise itself.
     pub(crate) fn memory_owner(&self, process: ProcessId) -> ProcessId {
-        let vfork_parent = self
-            .threads
-            .values()
-            .find(|thread| matches!(thread.wait, Some(Wait::VforkChild(child)) if child == process));
+        let vfork_parent = self.threads.values().find(|thread| thread.awaits_vfork_child(process));
         vfork_parent.map_or(process, |thread| thread.process)
     }
 

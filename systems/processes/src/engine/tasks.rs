@@ -9,11 +9,9 @@ use std::time::Duration;
 use nix::libc;
 use nix::poll::PollFlags;
 use nix::unistd::Pid;
+use syscalls::Sysno as S;
 
-use crate::engine::Engine;
 use crate::engine::approval::SyscallApproval;
-use crate::engine::arch::Registers;
-use crate::engine::calls::{Call, CallError};
 use crate::engine::descriptors::Descriptors;
 use crate::engine::direct_calls::CallSites;
 use crate::engine::event_files::EventFile;
@@ -25,12 +23,12 @@ use crate::engine::siginfo::Siginfo;
 use crate::engine::signals::ChildStateChange;
 use crate::engine::spin_detection::SpinLoop;
 use crate::engine::timers::Timer;
-use crate::event::End;
-use crate::program::NodeId;
+use crate::engine::{Call, CallResult, Engine, Registers, arch};
+use crate::{End, NodeId};
 
 /// Identifies a thread. IDs are assigned in creation order across the whole cluster, and are not reused after a node
 /// restarts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ThreadId(pub(crate) u64);
 
 /// Identifies a process. The value is the ID of the process's first thread.
@@ -169,8 +167,6 @@ pub(crate) enum ExitAction {
     OpenGenerated { inode: u64 },
     /// Completes a blocking write, for which this descriptor was temporarily made nonblocking.
     BlockingWrite { fd_copy: Rc<OwnedFd> },
-    /// Rewrites the file metadata that a `stat` call wrote to this address.
-    Stat { address: u64 },
     /// Completes a nonblocking attempt to take a lock, and schedules a retry if the lock is held.
     Lock,
     /// Calls this function, which returns the result that the program sees.
@@ -178,7 +174,7 @@ pub(crate) enum ExitAction {
 }
 
 /// A function that post-processes the result of a system call and returns the result that the program sees.
-pub(crate) type ExitCallback = fn(&mut Engine, &Call, i64) -> Result<i64, CallError>;
+pub(crate) type ExitCallback = fn(&mut Engine, &Call, i64) -> CallResult<i64>;
 
 /// A traced process.
 #[derive(Debug)]
@@ -351,5 +347,16 @@ impl Thread {
     /// Returns whether only this thread exited (`exit`), rather than its whole process.
     pub(crate) fn exited_alone(&self) -> bool {
         self.entry_registers.orig_rax == libc::SYS_exit as u64
+    }
+
+    /// Returns whether the thread is blocked until `child` releases the memory of the thread's process.
+    pub(crate) fn awaits_vfork_child(&self, child: ProcessId) -> bool {
+        matches!(self.wait, Some(Wait::VforkChild(awaited)) if awaited == child)
+    }
+
+    /// Returns the last system call that the thread entered, with its arguments.
+    pub(crate) fn syscall(&self) -> (Option<S>, [u64; 6]) {
+        let (number, args) = arch::decode_syscall(&self.entry_registers);
+        (S::new(number as usize), args)
     }
 }

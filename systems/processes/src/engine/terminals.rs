@@ -8,9 +8,7 @@ use std::io::IsTerminal;
 
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::DescriptorKind;
+use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine};
 
 /// The requests that affect only the terminal itself, and never block on a pseudoterminal.
 const PASSTHROUGH_REQUESTS: [u64; 14] = [
@@ -32,13 +30,13 @@ const PASSTHROUGH_REQUESTS: [u64; 14] = [
 
 impl Engine {
     /// Handles an `ioctl` for a pseudoterminal. Returns `None` for other requests.
-    pub(crate) fn handle_terminal_ioctl(&mut self, call: &Call, request: u64) -> Result<Option<Action>, CallError> {
+    pub(crate) fn handle_terminal_ioctl(&mut self, call: &Call, request: u64) -> CallResult<Option<Action>> {
         let is_terminal_request =
             PASSTHROUGH_REQUESTS.contains(&request) || matches!(request, libc::TIOCSPTLCK | libc::TIOCSCTTY);
-        if !is_terminal_request || self.descriptor(call, call.int_arg(0))?.kind != DescriptorKind::Other {
+        if !is_terminal_request || self.descriptor(call, call.fd())?.kind != DescriptorKind::Other {
             return Ok(None);
         }
-        if !self.copy_descriptor(call, call.int_arg(0))?.is_terminal() {
+        if !self.copy_descriptor(call, call.fd())?.is_terminal() {
             return Ok(None);
         }
         if request == libc::TIOCSCTTY {

@@ -6,17 +6,15 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::clock::is_wall_clock;
-use crate::engine::tasks::Wait;
+use crate::engine::{Action, Call, CallResult, Engine, Wait};
 
 /// The delay that is added to every timer, since real timers also fire late. Ruby waits again, forever, if it is woken
 /// exactly at its deadline.
 pub(crate) const TIMER_SLACK: Duration = Duration::from_micros(1);
 
 impl Engine {
-    pub(crate) fn handle_time(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_time(&mut self, call: &Call) -> CallResult {
         let memory = call.memory();
         let [arg0, arg1, arg2, ..] = call.args;
         match call.number {
@@ -88,11 +86,7 @@ impl Engine {
         if id == call.thread || clockid & CPUCLOCK_PERTHREAD == 0 && thread.process == call.process {
             return self.read_clock(call, !0 << 3 | clockid & 7);
         }
-        Ok(if clockid & CPUCLOCK_PERTHREAD == 0 {
-            self.tasks.processes[&thread.process].cpu_time
-        } else {
-            thread.cpu_time
-        })
+        Ok(if clockid & CPUCLOCK_PERTHREAD == 0 { self.tasks[thread.process].cpu_time } else { thread.cpu_time })
     }
 
     /// Returns the time remaining until `clock_id` reaches `absolute_time`. For a wall clock, also records the

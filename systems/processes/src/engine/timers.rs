@@ -8,15 +8,12 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::calls::{Action, Call, CallError};
+use crate::NodeId;
 use crate::engine::clock::is_wall_clock;
 use crate::engine::event_files::{EventFile, drain_eventfd};
-use crate::engine::memory::Memory;
 use crate::engine::siginfo::Siginfo;
-use crate::engine::tasks::ProcessId;
 use crate::engine::time::TIMER_SLACK;
-use crate::engine::{Engine, sys};
-use crate::program::NodeId;
+use crate::engine::{Action, Call, CallResult, Engine, Memory, Process, ProcessId, sys};
 
 /// The timer IDs reserved for `setitimer`: -1 for real time (shared with `alarm`), and -2 and -3 for CPU time. POSIX
 /// timer IDs start at 0.
@@ -59,7 +56,7 @@ impl Timer {
 }
 
 impl Engine {
-    pub(crate) fn handle_timer(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_timer(&mut self, call: &Call) -> CallResult {
         let [arg0, arg1, ..] = call.args;
         match call.number {
             S::alarm => {
@@ -92,9 +89,9 @@ impl Engine {
     }
 
     /// Handles `timerfd_gettime` and `timerfd_settime`.
-    fn handle_timerfd(&mut self, call: &Call) -> Result<Action, CallError> {
-        self.descriptor(call, call.int_arg(0))?;
-        let timerfd = self.find_event_file(call, call.int_arg(0)).filter(|(.., file)| file.signal_mask.is_none());
+    fn handle_timerfd(&mut self, call: &Call) -> CallResult {
+        self.descriptor(call, call.fd())?;
+        let timerfd = self.find_event_file(call, call.fd()).filter(|(.., file)| file.signal_mask.is_none());
         let (process, owner_fd, file) = timerfd.ok_or(Errno::EINVAL)?;
         // The timer may belong to another process that shares the descriptor.
         let (call, timer_id) = (&Call { process, ..*call }, TIMERFD_ID_BASE + owner_fd);
@@ -110,7 +107,7 @@ impl Engine {
     }
 
     /// Handles `getitimer` and `setitimer`. CPU-time timers expire according to the process's simulated CPU time.
-    fn handle_itimer(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_itimer(&mut self, call: &Call) -> CallResult {
         let [which, new_value, old_value, ..] = call.args;
         let timer_id = ITIMER_REAL_ID - which as i32;
         if !ITIMER_IDS.contains(&timer_id) {
@@ -129,17 +126,17 @@ impl Engine {
     }
 
     fn set_itimer(&mut self, call: &Call, timer_id: i32, initial_delay: Duration, interval: Duration) {
-        let (clock, signal) = match timer_id {
+        let (clock_id, signal) = match timer_id {
             ITIMER_REAL_ID => (libc::CLOCK_MONOTONIC, libc::SIGALRM),
             -2 => (libc::CLOCK_PROCESS_CPUTIME_ID, libc::SIGVTALRM),
             _ => (libc::CLOCK_PROCESS_CPUTIME_ID, libc::SIGPROF),
         };
-        let mut timer = Timer { clock_id: clock, interval, signal, ..Timer::default() };
+        let mut timer = Timer { clock_id, interval, signal, ..Timer::default() };
         timer.expires_at = (!initial_delay.is_zero()).then(|| self.expiration_time(call, &timer, initial_delay));
         self.process(call).timers.insert(timer_id, timer);
     }
 
-    fn create_timer(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn create_timer(&mut self, call: &Call) -> CallResult {
         let [clockid, sevp, timerid_ptr, ..] = call.args;
         let memory = call.memory();
         let timers = &self.process(call).timers;
@@ -174,7 +171,7 @@ impl Engine {
     /// Returns how often programs have used each multiple of 500 ms, up to 30 s, as a timer duration or wait timeout.
     /// Such round values typically come from configuration files.
     pub fn timers_set(&self) -> BTreeMap<Duration, u64> {
-        self.time.timeout_counts().clone()
+        self.time.timeout_counts.clone()
     }
 
     fn timer_remaining(&mut self, call: &Call, timer_id: i32) -> Duration {
@@ -186,13 +183,7 @@ impl Engine {
     }
 
     /// Writes a timer's interval and remaining time to the program's memory, unless the address is null.
-    fn write_timer_value(
-        &mut self,
-        call: &Call,
-        timer_id: i32,
-        address: u64,
-        write_time: WriteTimeFn,
-    ) -> Result<Action, CallError> {
+    fn write_timer_value(&mut self, call: &Call, timer_id: i32, address: u64, write_time: WriteTimeFn) -> CallResult {
         if address != 0 {
             let interval = self.process(call).timers.get(&timer_id).map_or(Duration::ZERO, |timer| timer.interval);
             write_time(call.memory(), address, interval)?;
@@ -201,7 +192,7 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    fn set_timer(&mut self, call: &Call, timer_id: i32) -> Result<Action, CallError> {
+    fn set_timer(&mut self, call: &Call, timer_id: i32) -> CallResult {
         let [_, flags, new_value, old_value, ..] = call.args;
         let mut timer = *self.process(call).timers.get(&timer_id).ok_or(Errno::EINVAL)?;
         self.write_timer_value(call, timer_id, old_value, Memory::write_timespec)?;
@@ -263,8 +254,7 @@ impl Engine {
     }
 
     fn fire_timer(&mut self, id: ProcessId, timer_id: i32, now: Duration) {
-        let process = self.tasks.process_mut(id);
-        let timer = process.timers.get_mut(&timer_id).expect("no thread has run since the timer was listed");
+        let timer = self.timer_mut(id, timer_id).expect("no thread has run since the timer was listed");
         // A periodic timer that is handled late has expired several times.
         let (due_time, interval) = (timer.expires_at.unwrap_or(now), timer.interval.max(TIMER_SLACK));
         let expirations = if timer.interval.is_zero() {
@@ -284,7 +274,7 @@ impl Engine {
 
     /// Adds expirations to the counter of a timerfd, which makes it readable. Does nothing for other timers.
     fn notify_timerfd(&mut self, id: ProcessId, timer_id: i32, expirations: u64) {
-        let process = &self.tasks.processes[&id];
+        let process = &self.tasks[id];
         if let Some(EventFile { engine_copy: copy, .. }) = process.event_files.get(&(timer_id - TIMERFD_ID_BASE)) {
             // The write fails only if 2^64 expirations are unread.
             let _ = nix::unistd::write(copy, &expirations.to_le_bytes());
@@ -306,21 +296,16 @@ impl Engine {
         if ITIMER_IDS.contains(&timer_id) {
             sys::kill(process.pid, timer.signal);
         } else {
-            let thread =
-                timer.target_tid.and_then(|thread| self.tasks.host_tid(self.tasks.processes[&id].node, thread).ok());
-            sys::queue_signal(
-                self.tasks.processes[&id].pid,
-                thread,
-                &Siginfo::for_timer(timer.signal, timer_id, timer.sigev_value),
-            );
+            let Process { pid, node, .. } = *process;
+            let thread = timer.target_tid.and_then(|thread| self.tasks.host_tid(node, thread).ok());
+            sys::queue_signal(pid, thread, &Siginfo::for_timer(timer.signal, timer_id, timer.sigev_value));
         }
         self.signals.mark_maybe_pending(id);
     }
 
     /// Records that a timer's signal was delivered, and returns its overrun count.
     pub(crate) fn record_timer_signal_delivery(&mut self, process: ProcessId, timer_id: i32) -> i32 {
-        let timers = self.tasks.processes.get_mut(&process).map(|process| &mut process.timers);
-        let Some(timer) = timers.and_then(|timers| timers.get_mut(&timer_id)) else { return 0 };
+        let Some(timer) = self.timer_mut(process, timer_id) else { return 0 };
         timer.last_overrun_count = timer.pending_overruns.take().unwrap_or_default();
         timer.last_overrun_count
     }
@@ -354,12 +339,11 @@ impl Engine {
 
     /// Returns whether a clock change has canceled this timerfd, and clears the flag so that only one read reports it.
     pub(crate) fn take_timerfd_cancellation(&mut self, process: ProcessId, owner_fd: i32) -> bool {
-        let timer = self
-            .tasks
-            .processes
-            .get_mut(&process)
-            .and_then(|process| process.timers.get_mut(&(TIMERFD_ID_BASE + owner_fd)));
-        timer.is_some_and(|timer| std::mem::take(&mut timer.is_canceled))
+        self.timer_mut(process, TIMERFD_ID_BASE + owner_fd).is_some_and(|timer| std::mem::take(&mut timer.is_canceled))
+    }
+
+    fn timer_mut(&mut self, process: ProcessId, timer_id: i32) -> Option<&mut Timer> {
+        self.tasks.processes.get_mut(&process)?.timers.get_mut(&timer_id)
     }
 }
 

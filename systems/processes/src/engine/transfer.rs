@@ -1,6 +1,6 @@
 //! Handles reads and writes. A thread that would block in the kernel is suspended by the engine instead.
 
-use std::os::fd::OwnedFd;
+use std::os::fd::AsFd;
 
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
@@ -9,13 +9,9 @@ use nix::poll::PollFlags;
 use nix::sys::socket::{getsockopt, sockopt};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, DescriptorKind};
 use crate::engine::files::inotify::{is_inotify_fd, rewrite_inotify_cookies};
-use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::WatchedFd;
+use crate::engine::{Action, Call, CallResult, Descriptor, DescriptorKind, Engine, Memory, WatchedFd};
 
 /// The simulated cost of a write to standard output, in clock reads (20 µs). This makes time advance for a program that
 /// prints in a loop.
@@ -25,7 +21,7 @@ pub(crate) const STDOUT_WRITE_COST: u64 = 640;
 const RWF_NOWAIT: u64 = 8;
 
 impl Engine {
-    pub(crate) fn handle_transfer(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_transfer(&mut self, call: &Call) -> CallResult {
         if let Some(action) = self.resume_transfer(call)? {
             return Ok(action);
         }
@@ -53,16 +49,16 @@ impl Engine {
             S::copy_file_range | S::splice => call.args[4] >= LARGE_TRANSFER_BYTES,
             // For example, a read of `/dev/zero`.
             S::read if call.args[2] >= LARGE_TRANSFER_BYTES => {
-                self.descriptor(call, call.int_arg(0)).is_ok_and(|descriptor| descriptor.kind == DescriptorKind::Other)
+                self.descriptor(call, call.fd()).is_ok_and(|descriptor| descriptor.kind == DescriptorKind::Other)
             }
             _ => false,
         }
     }
 
-    fn handle_read(&mut self, call: &Call) -> Result<Action, CallError> {
-        let Descriptor { kind, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
+    fn handle_read(&mut self, call: &Call) -> CallResult {
+        let Descriptor { kind, nonblocking, .. } = self.descriptor(call, call.fd())?;
         if kind == DescriptorKind::Other
-            && let Some((process, owner_fd, file)) = self.find_event_file(call, call.int_arg(0))
+            && let Some((process, owner_fd, file)) = self.find_event_file(call, call.fd())
         {
             if let Some(mask) = file.signal_mask {
                 return self.read_signalfd(call, mask);
@@ -76,7 +72,7 @@ impl Engine {
             DescriptorKind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
             // The state of the host's page cache must not be visible to the program.
             DescriptorKind::File if call.number == S::preadv2 => Ok(call.pass_with_args(|args| args[5] &= !RWF_NOWAIT)),
-            DescriptorKind::Other if call.number == S::read && is_inotify_fd(call, call.int_arg(0)) => {
+            DescriptorKind::Other if call.number == S::read && is_inotify_fd(call, call.fd()) => {
                 let action = if nonblocking { Action::PassToKernel } else { self.wait_for_input(call)? };
                 Ok(if let Action::PassToKernel = action { call.pass_then(rewrite_inotify_cookies) } else { action })
             }
@@ -85,33 +81,33 @@ impl Engine {
         }
     }
 
-    pub(crate) fn wait_for_input(&mut self, call: &Call) -> Result<Action, CallError> {
-        let watched_fds = vec![self.watch_fd(call, call.int_arg(0), PollFlags::POLLIN)?];
+    pub(crate) fn wait_for_input(&mut self, call: &Call) -> CallResult {
+        let watched_fds = vec![self.watch_fd(call, call.fd(), PollFlags::POLLIN)?];
         if is_ready(&watched_fds) {
             return Ok(self.approve_ready(call, watched_fds));
         }
-        let descriptor = self.descriptor(call, call.int_arg(0))?;
+        let descriptor = self.descriptor(call, call.fd())?;
         if returns_immediately(call, &descriptor, &watched_fds[0]) {
             return Ok(Action::PassToKernel);
         }
         Ok(self.wait_until_ready(call, watched_fds, false))
     }
 
-    fn handle_write(&mut self, call: &Call) -> Result<Action, CallError> {
-        let Descriptor { kind, nonblocking, inode, .. } = self.descriptor(call, call.int_arg(0))?;
+    fn handle_write(&mut self, call: &Call) -> CallResult {
+        let Descriptor { kind, nonblocking, inode, .. } = self.descriptor(call, call.fd())?;
         match kind {
             DescriptorKind::StdoutPipe if self.node(call).is_stdout_pipe(inode) => self.write_stdout(call),
             DescriptorKind::StdoutPipe => self.write_exec_output(call, inode),
             DescriptorKind::File if self.node(call).captured_inode == Some(inode) => self.capture_write(call),
             DescriptorKind::File => self.handle_file_write(call, inode),
             _ if nonblocking => Ok(Action::PassToKernel),
-            _ => self.write_when_ready(call),
+            _ => self.write_when_ready(call, call.fd()),
         }
     }
 
     /// Handles a write to standard output by copying the bytes from the program's memory. A full pipe would block the
     /// program in the kernel.
-    fn write_stdout(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn write_stdout(&mut self, call: &Call) -> CallResult {
         let bytes = self.read_written_bytes(call)?;
         let count = bytes.len();
         let node = self.node(call);
@@ -125,7 +121,7 @@ impl Engine {
     }
 
     /// Copies the data of a write from the program's memory, and counts it against the output limits.
-    pub(crate) fn read_written_bytes(&mut self, call: &Call) -> Result<Vec<u8>, CallError> {
+    pub(crate) fn read_written_bytes(&mut self, call: &Call) -> CallResult<Vec<u8>> {
         let iovecs = write_buffers(call)?;
         self.enforce_burst_limit(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
         let mut bytes = Vec::new();
@@ -177,7 +173,7 @@ pub(crate) fn read_iovecs(memory: Memory, iov: u64, iovcnt: u64) -> Result<Vec<(
     Ok(bytes.chunks_exact(16).map(|iovec| (parse_u64(&iovec[..8]), parse_u64(&iovec[8..]))).collect())
 }
 
-pub(crate) fn set_nonblocking(fd: &OwnedFd, nonblocking: bool) -> Result<(), Errno> {
+pub(crate) fn set_nonblocking(fd: &impl AsFd, nonblocking: bool) -> Result<(), Errno> {
     let mut flags = OFlag::from_bits_retain(fcntl(fd, FcntlArg::F_GETFL)?);
     flags.set(OFlag::O_NONBLOCK, nonblocking);
     fcntl(fd, FcntlArg::F_SETFL(flags)).map(drop)

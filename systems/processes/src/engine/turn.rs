@@ -8,15 +8,12 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{self, Registers};
 use crate::engine::clock::{READS_PER_MICROSECOND, to_nanos};
 use crate::engine::direct_calls::is_in_stub;
 use crate::engine::spin_detection::StepOutcome;
 use crate::engine::sys::{self, ResumeMode, StopReason};
-use crate::engine::tasks::{ResumeAction, Thread, ThreadId, Wait};
-use crate::program::NodeId;
+use crate::engine::{Engine, Memory, Registers, ResumeAction, Thread, ThreadId, Wait, arch};
+use crate::{Error, NodeId};
 
 /// The maximum number of system calls in one turn. Without this limit, a thread that polls for another thread's
 /// progress would run forever.
@@ -32,7 +29,7 @@ pub(super) const TIME_SLICE: Duration = Duration::from_millis(1);
 impl Engine {
     /// Runs a thread for one turn, and charges the time that passed on its node to the thread as CPU time.
     pub(crate) fn run_turn(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { node, process, cpu_time: thread_cpu_time, .. } = self.tasks.threads[&id];
+        let Thread { node, process, cpu_time: thread_cpu_time, .. } = self.tasks[id];
         let mut stop = None;
         if let Some(spin_loop) = self.thread(id).spin_loop.take() {
             match self.recheck_spin_loop(id, spin_loop)? {
@@ -44,7 +41,7 @@ impl Engine {
         let node_state = &mut self.nodes[node.0];
         (node_state.needs_readiness_check, node_state.has_run) = (true, true);
         node_state.clock.advance_to(self.time.now());
-        node_state.clock.set_cpu_times(self.tasks.processes[&process].cpu_time, thread_cpu_time);
+        node_state.clock.set_cpu_times(self.tasks[process].cpu_time, thread_cpu_time);
         let turn_start = node_state.clock.time_since_run_start();
         self.time.turn_start = turn_start;
         let result = self.run_until_blocked(id, stop);
@@ -60,11 +57,10 @@ impl Engine {
         (now, now.saturating_sub(self.time.turn_start))
     }
 
-    /// Runs a thread until its turn ends. `stop` is a stop that has already been observed and must be handled first.
-    fn run_until_blocked(&mut self, id: ThreadId, stop: Option<(Pid, StopReason)>) -> Result<(), Error> {
-        let mut pending_stop = stop;
+    /// Runs a thread until its turn ends. `pending_stop` has already been observed and must be handled first.
+    fn run_until_blocked(&mut self, id: ThreadId, mut pending_stop: Option<(Pid, StopReason)>) -> Result<(), Error> {
         self.confirm_approval(id);
-        if matches!(self.tasks.threads[&id].resume_action, ResumeAction::HandleAgain) {
+        if matches!(self.tasks[id].resume_action, ResumeAction::HandleAgain) {
             let thread = self.thread(id);
             thread.resume_action = ResumeAction::Resume;
             let entry_registers = thread.entry_registers;
@@ -81,7 +77,7 @@ impl Engine {
                 return Ok(());
             }
         }
-        self.watchdog.set_running_process(self.tasks.processes[&self.tasks.threads[&id].process].pid);
+        self.watchdog.set_running_process(self.tasks[self.tasks[id].process].pid);
         let mut call_count = 0;
         if pending_stop.is_none() {
             self.resume_thread(id, call_count)?;
@@ -91,7 +87,7 @@ impl Engine {
                 Some(stop) => stop,
                 None => self.wait_for_stop(id)?,
             };
-            if stop == StopReason::Signal(libc::SIGSTOP) && tid == self.tasks.threads[&id].tid {
+            if stop == StopReason::Signal(libc::SIGSTOP) && tid == self.tasks[id].tid {
                 let Some(time_since_syscall) = self.watchdog.record_stop(false).filter(|_| self.can_inspect_thread(id))
                 else {
                     self.run_thread(id, 0)?;
@@ -114,7 +110,7 @@ impl Engine {
             };
             let interrupt_pending = self.watchdog.record_stop(is_own_stop).is_some();
             let Some(stopped_id) = self.tasks.id_by_tid(tid) else {
-                self.tasks.record_early_stop(tid);
+                self.tasks.early_stops.insert(tid);
                 continue;
             };
             let stopped_id = if matches!(stop, StopReason::Event(libc::PTRACE_EVENT_EXEC)) && stopped_id != id {
@@ -163,17 +159,11 @@ impl Engine {
     /// the call, so this method lets the signal arrive first and makes the thread repeat the call. Returns the next
     /// stop.
     fn restart_call_after_interrupt(&mut self, id: ThreadId) -> Result<Option<(Pid, StopReason)>, Error> {
-        let tid = self.tasks.threads[&id].tid;
+        let tid = self.tasks[id].tid;
         if let Some(entry_registers) = try_read_registers(tid)? {
             ignore_esrch(ptrace::setregs(tid, arch::repeat_syscall(&entry_registers)))?;
         }
-        loop {
-            ignore_esrch(sys::resume(tid, ResumeMode::Continue, 0))?;
-            match sys::wait(self.tasks.waitpid_target(id)).map_err(Error::system("waiting for a program"))? {
-                (stopped_tid, StopReason::Signal(libc::SIGSTOP)) if stopped_tid == tid => {}
-                next_stop => return Ok(Some(next_stop)),
-            }
-        }
+        resume_past_interrupts(tid, ResumeMode::Continue, self.tasks.waitpid_target(id)).map(Some)
     }
 
     /// Handles a `ptrace` stop during the turn of thread `id`. Returns whether the turn continues.
@@ -196,7 +186,7 @@ impl Engine {
                 // The engine's changes to a call are valid only until another thread runs, so the turn cannot end in
                 // the middle of such a call.
                 self.handle_syscall_entry(id)?
-                    && (call_count < MAX_CALLS_PER_TURN || self.tasks.threads[&id].exit_action.is_some())
+                    && (call_count < MAX_CALLS_PER_TURN || self.tasks[id].exit_action.is_some())
             }
             StopReason::SyscallExit if std::mem::take(&mut self.thread(id).in_long_call) => true,
             StopReason::SyscallExit => {
@@ -211,7 +201,7 @@ impl Engine {
                 if trap_result.is_none() {
                     self.handle_signal_stop(id, signal)?;
                 }
-                trap_result.unwrap_or_else(|| self.tasks.threads[&id].wait.is_none())
+                trap_result.unwrap_or_else(|| self.tasks[id].wait.is_none())
             }
         })
     }
@@ -222,13 +212,13 @@ impl Engine {
     /// halfway through updating its counters.
     fn can_inspect_thread(&self, id: ThreadId) -> bool {
         !self.is_single_stepping(id)
-            && ptrace::getregs(self.tasks.threads[&id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
+            && ptrace::getregs(self.tasks[id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
     }
 
     /// Returns the number of direct (untraced) system calls that the thread has made since it last resumed, and adds
     /// them to the node's count.
     fn count_direct_calls(&mut self, id: ThreadId) -> u32 {
-        let node = self.tasks.threads[&id].node;
+        let node = self.tasks[id].node;
         let call_count = self.take_direct_call_count(id);
         if call_count > 0 {
             self.nodes[node.0].calls_this_instant += call_count;
@@ -257,21 +247,21 @@ impl Engine {
             let registers = arch::skip_syscall(&thread.entry_registers, value);
             ignore_esrch(ptrace::setregs(tid, registers))?;
         }
-        if !self.tasks.processes[&self.tasks.threads[&id].process].spin_loops.is_empty() {
+        let Thread { node, process, .. } = self.tasks[id];
+        if !self.tasks[process].spin_loops.is_empty() {
             self.set_spin_breakpoints(id)?;
         }
-        let node = self.tasks.threads[&id].node;
         let max_direct_calls = (MAX_CALLS_PER_TURN - 1)
             .saturating_sub(call_count)
             .min(MAX_CALLS_PER_INSTANT.saturating_sub(self.nodes[node.0].calls_this_instant));
-        self.clock_polling.record_resume(&self.nodes[node.0].clock);
+        self.clock_polling.reads_at_resume = self.nodes[node.0].clock.read_count();
         self.grant_direct_calls(id, max_direct_calls, self.time.turn_start + TIME_SLICE);
         self.run_thread(id, signal)
     }
 
     /// Resumes a thread with this signal, or with none if it is 0.
     pub(super) fn run_thread(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
-        let thread = &self.tasks.threads[&id];
+        let thread = &self.tasks[id];
         let resume_mode = if thread.exit_action.is_some() || thread.in_long_call {
             ResumeMode::UntilSyscallExit
         } else if self.is_single_stepping(id) {
@@ -287,21 +277,20 @@ impl Engine {
     /// Handles a signal-delivery-stop. A `SIGSEGV` may instead be a trapped read of the time stamp counter, which this
     /// method emulates.
     fn handle_signal_stop(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
-        let thread = &self.tasks.threads[&id];
-        let tid = thread.tid;
+        let Thread { tid, node, .. } = self.tasks[id];
         if signal == libc::SIGSEGV {
             let Some(registers) = try_read_registers(tid)? else { return Ok(()) };
-            let clock = &self.nodes[thread.node.0].clock;
+            let clock = &self.nodes[node.0].clock;
             // Each trapped read costs one microsecond. Otherwise, a loop that waits for a certain time would trap 32
             // times as often.
             clock.charge_reads(READS_PER_MICROSECOND);
             let tsc_value = to_nanos(clock.read(libc::CLOCK_MONOTONIC));
-            let instruction_bytes = crate::engine::memory::Memory(tid).read::<3>(registers.rip);
+            let instruction_bytes = Memory(tid).read::<3>(registers.rip);
             if let Some(new_registers) =
                 instruction_bytes.ok().and_then(|instruction| arch::emulate_rdtsc(&registers, instruction, tsc_value))
             {
                 // A thread that reads the counter in a loop is waiting for time to pass.
-                let (now, elapsed) = self.node_time_and_elapsed(self.tasks.threads[&id].node);
+                let (now, elapsed) = self.node_time_and_elapsed(node);
                 if elapsed >= TIME_SLICE {
                     self.block_thread(id, Wait::Spin, Some(now));
                 }
@@ -332,4 +321,19 @@ pub(crate) fn ignore_esrch(result: Result<(), Errno>) -> Result<(), Error> {
 /// Returns the tid that a clone, fork or exec event refers to (`PTRACE_GETEVENTMSG`).
 pub(crate) fn event_tid(tid: Pid) -> Result<Pid, Error> {
     Ok(Pid::from_raw(ptrace::getevent(tid).map_err(Error::system("reading a ptrace event"))? as i32))
+}
+
+/// Resumes a thread and returns the next stop of `target`, or of any thread. Skips the watchdog's interrupts of `tid`.
+pub(crate) fn resume_past_interrupts(
+    tid: Pid,
+    mode: ResumeMode,
+    target: Option<Pid>,
+) -> Result<(Pid, StopReason), Error> {
+    loop {
+        ignore_esrch(sys::resume(tid, mode, 0))?;
+        let stop = sys::wait(target).map_err(Error::system("waiting for a program"))?;
+        if stop != (tid, StopReason::Signal(libc::SIGSTOP)) {
+            return Ok(stop);
+        }
+    }
 }

@@ -9,8 +9,8 @@ use object::LittleEndian;
 use object::elf::{FileHeader64, SHT_DYNSYM};
 use object::read::elf::{FileHeader, Sym};
 
+use crate::engine::Memory;
 use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_FUNCTIONS};
-use crate::engine::memory::Memory;
 use crate::engine::start::poke;
 
 type ElfHeader = FileHeader64<LittleEndian>;

@@ -5,17 +5,18 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::engine::tasks::{ThreadId, Wait};
+use crate::engine::{ThreadId, Wait};
 
 /// The indexes over `Thread::wait` and `Thread::deadline`. Code that changes either field must update the indexes.
 #[derive(Debug, Default)]
 pub(crate) struct WaitQueues {
+    /// The threads whose wake-up condition must be checked again after any activity on their node.
     // Exactly the threads in `Wait::FdReady`, `Wait::Condition` or `Wait::Spin`.
-    polling_threads: BTreeSet<ThreadId>,
+    pub(crate) polling_threads: BTreeSet<ThreadId>,
     // One entry for each thread in `Wait::Futex`, with the futex's address in the thread's own address space.
     futex_waiters: BTreeSet<(u64, ThreadId)>,
     // One entry for each thread with a deadline. The entry of a thread on a paused node stays after it has expired.
-    deadlines: BTreeSet<(Duration, ThreadId)>,
+    pub(crate) deadlines: BTreeSet<(Duration, ThreadId)>,
     // Only increases, so sorting the waiters of a futex by ticket gives first-in, first-out order.
     last_futex_ticket: u64,
 }
@@ -45,11 +46,6 @@ impl WaitQueues {
         }
     }
 
-    /// Returns the threads whose wake-up condition must be checked again after any activity on their node.
-    pub(crate) fn polling_threads(&self) -> impl Iterator<Item = ThreadId> {
-        self.polling_threads.iter().copied()
-    }
-
     /// Returns the ticket for a new futex waiter. Waiters with lower tickets are woken first.
     pub(crate) fn next_futex_ticket(&mut self) -> u64 {
         self.last_futex_ticket += 1;
@@ -66,11 +62,6 @@ impl WaitQueues {
     pub(crate) fn requeue_futex(&mut self, id: ThreadId, old_address: u64, new_address: u64) {
         self.futex_waiters.remove(&(old_address, id));
         self.futex_waiters.insert((new_address, id));
-    }
-
-    /// Returns all deadlines with their threads, earliest first.
-    pub(crate) fn deadlines(&self) -> impl Iterator<Item = (Duration, ThreadId)> {
-        self.deadlines.iter().copied()
     }
 
     /// Returns the threads whose deadline is at or before `now`, earliest first.

@@ -6,7 +6,8 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::sync::atomic::{AtomicI32, AtomicU64, Ordering};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI32, AtomicU64};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
@@ -16,7 +17,7 @@ use nix::libc::SIGKILL;
 use nix::unistd::{Pid, gettid};
 
 use crate::engine::sys;
-use crate::program::{Bounds, NodeId};
+use crate::{Bounds, NodeId};
 
 /// The real-time interval between the watchdog's checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -41,10 +42,10 @@ pub(crate) struct Watchdog {
 }
 
 /// The state that the engine shares with the watchdog thread.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct SharedState {
     /// The ID of the thread that runs the engine.
-    engine_tid: Pid,
+    engine_tid: i32,
     /// The number of times that a traced thread has stopped.
     stop_count: AtomicU64,
     /// The number of times that all programs have been blocked at once.
@@ -89,17 +90,7 @@ pub(crate) struct WatchedProcess {
 
 impl Watchdog {
     pub(crate) fn new(bounds: Bounds) -> Watchdog {
-        let state = Arc::new(SharedState {
-            engine_tid: gettid(),
-            stop_count: AtomicU64::default(),
-            idle_count: AtomicU64::default(),
-            running_pid: AtomicI32::default(),
-            running_thread: Mutex::default(),
-            #[cfg(test)]
-            injects_interrupts: false.into(),
-            processes: Mutex::default(),
-            violation: Mutex::default(),
-        });
+        let state = Arc::new(SharedState { engine_tid: gettid().as_raw(), ..SharedState::default() });
         let (shutdown, shutdown_receiver) = mpsc::channel();
         let shared_state = state.clone();
         let thread = std::thread::spawn(move || {
@@ -122,7 +113,7 @@ impl Watchdog {
 
     /// Records that the engine is about to run a thread of this process.
     pub(crate) fn set_running_process(&self, pid: Pid) {
-        self.state.running_pid.store(pid.as_raw(), Ordering::Relaxed);
+        self.state.running_pid.store(pid.as_raw(), Relaxed);
     }
 
     /// Records that a thread is about to be resumed. Only an `is_interruptible` thread is interrupted for inspection.
@@ -139,12 +130,12 @@ impl Watchdog {
         let mut thread = lock(&self.state.running_thread);
         #[cfg(test)]
         if is_own_stop
-            && self.state.injects_interrupts.load(Ordering::Relaxed)
-            && self.state.stop_count.load(Ordering::Relaxed).is_multiple_of(3)
+            && self.state.injects_interrupts.load(Relaxed)
+            && self.state.stop_count.load(Relaxed).is_multiple_of(3)
         {
             thread.iter_mut().for_each(|thread| thread.interrupt(FIRST_INSPECTION_DELAY));
         }
-        self.state.stop_count.fetch_add(u64::from(is_own_stop), Ordering::Relaxed);
+        self.state.stop_count.fetch_add(u64::from(is_own_stop), Relaxed);
         thread.take()?.interrupted_after
     }
 
@@ -152,7 +143,7 @@ impl Watchdog {
     /// interruptions do not change a run.
     #[cfg(test)]
     pub(crate) fn inject_interrupts(&self) {
-        self.state.injects_interrupts.store(true, Ordering::Relaxed);
+        self.state.injects_interrupts.store(true, Relaxed);
         let state = Arc::downgrade(&self.state);
         std::thread::spawn(move || {
             while let Some(state) = state.upgrade() {
@@ -164,13 +155,13 @@ impl Watchdog {
 
     /// Records that the engine has preempted the running thread, which starts a new period for [`Bounds::silence`].
     pub(crate) fn record_preemption(&self) {
-        self.state.stop_count.fetch_add(1, Ordering::Relaxed);
+        self.state.stop_count.fetch_add(1, Relaxed);
     }
 
     /// Records that all programs are blocked.
     pub(crate) fn record_idle(&self) {
-        self.state.running_pid.store(0, Ordering::Relaxed);
-        self.state.idle_count.fetch_add(1, Ordering::Relaxed);
+        self.state.running_pid.store(0, Relaxed);
+        self.state.idle_count.fetch_add(1, Relaxed);
     }
 
     /// Takes the process that the watchdog killed and the reason, if there is one.
@@ -239,7 +230,7 @@ impl SharedState {
         let mut running_thread = lock(&self.running_thread);
         let Some(running_thread) = running_thread.as_mut() else { return };
         let (tid, stop_count, used_ns) =
-            (running_thread.tid, self.stop_count.load(Ordering::Relaxed), thread_cpu_time_nanos(running_thread.tid));
+            (running_thread.tid, self.stop_count.load(Relaxed), thread_cpu_time_nanos(running_thread.tid));
         match &mut progress.current_burst {
             Some(burst) if (burst.tid, burst.stop_count) == (tid, stop_count) => {
                 let time_since_stop = Duration::from_nanos(used_ns.saturating_sub(burst.start_ns));
@@ -256,13 +247,13 @@ impl SharedState {
 
     /// Performs one periodic check, and kills any node that exceeds its CPU or memory limit.
     fn check_limits(&self, bounds: &Bounds, progress: &mut ProgressTracker, cpu_usage: &mut CpuUsage) {
-        let running_pid = self.running_pid.load(Ordering::Relaxed);
+        let running_pid = self.running_pid.load(Relaxed);
         self.interrupt_long_running_thread(progress);
-        let has_stopped = self.stop_count.load(Ordering::Relaxed) != progress.stop_count_and_elapsed.0;
+        let has_stopped = self.stop_count.load(Relaxed) != progress.stop_count_and_elapsed.0;
         let processes = lock(&self.processes).clone();
         let mut cpu_ns: BTreeMap<i32, u64> =
             processes.keys().map(|&pid| (pid, sys::cpu_time_nanos(Pid::from_raw(pid)))).collect();
-        cpu_ns.insert(self.engine_tid.as_raw(), thread_cpu_time_nanos(self.engine_tid));
+        cpu_ns.insert(self.engine_tid, thread_cpu_time_nanos(Pid::from_raw(self.engine_tid)));
         let is_stuck = !has_stopped
             && lock(&self.running_thread).as_ref().is_some_and(|running_thread| is_sleeping(running_thread.tid));
         let elapsed = cpu_usage.since_last_check(cpu_ns, is_stuck);
@@ -270,7 +261,7 @@ impl SharedState {
             (&self.stop_count, &mut progress.stop_count_and_elapsed),
             (&self.idle_count, &mut progress.idle_count_and_elapsed),
         ] {
-            let count = counter.load(Ordering::Relaxed);
+            let count = counter.load(Relaxed);
             *time_unchanged =
                 if count != *last_count || running_pid == 0 { Duration::ZERO } else { *time_unchanged + elapsed };
             *last_count = count;
@@ -327,13 +318,8 @@ fn is_sleeping(tid: Pid) -> bool {
 /// Returns the resident memory of a process, excluding shared pages.
 fn resident_bytes(pid: i32) -> u64 {
     let statm = fs::read_to_string(format!("/proc/{pid}/statm")).unwrap_or_default();
-    let page_count = |field_index| {
-        statm
-            .split(' ')
-            .nth(field_index)
-            .and_then(|field_text: &str| field_text.parse::<u64>().ok())
-            .unwrap_or_default()
-    };
+    let page_count =
+        |field_index| statm.split(' ').nth(field_index).and_then(|field| field.parse::<u64>().ok()).unwrap_or_default();
     page_count(1).saturating_sub(page_count(2)) * 4096
 }
 

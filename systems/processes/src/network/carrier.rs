@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
+use self::ScheduledStep::{Arrival, ConnectTimeout, Datagram, DatagramRefused, Retransmit};
 use netsplit_platform::tcp_timers::SynTimers;
 
 use super::flow::{Flow, InFlightSegment, Segment, Side};
@@ -118,7 +119,7 @@ impl Carrier {
                 let latencies = links.send(now, &packet);
                 report(self.tap, now, (from, to), TappedContent::Datagram(&bytes), latencies.len());
                 for latency in latencies {
-                    self.schedule_step(now + latency, ScheduledStep::Datagram { from, to, bytes: bytes.clone() });
+                    self.schedule_step(now + latency, Datagram { from, to, bytes: bytes.clone() });
                 }
             }
             event => return Some(event),
@@ -135,18 +136,16 @@ impl Carrier {
     ) -> Result<Vec<NetworkEvent>, Error> {
         while let Some(entry) = self.schedule.first_entry().filter(|entry| entry.key().0 <= now) {
             match entry.remove() {
-                ScheduledStep::Arrival(side) => self.deliver_due_segments(now, side, hosts, links)?,
-                ScheduledStep::Retransmit(side) => self.retransmit(now, side, hosts, links)?,
-                ScheduledStep::ConnectTimeout(side)
-                    if self.flows.get(&side).is_some_and(|flow| !flow.is_established) =>
-                {
+                Arrival(side) => self.deliver_due_segments(now, side, hosts, links)?,
+                Retransmit(side) => self.retransmit(now, side, hosts, links)?,
+                ConnectTimeout(side) if self.flows.get(&side).is_some_and(|flow| !flow.is_established) => {
                     self.time_out_connection(side, hosts)?;
                 }
-                ScheduledStep::ConnectTimeout(_) => {}
-                ScheduledStep::Datagram { from, to, bytes } => {
+                ConnectTimeout(_) => {}
+                Datagram { from, to, bytes } => {
                     self.deliver_datagram(now, (from, to), &bytes, hosts, links);
                 }
-                ScheduledStep::DatagramRefused { from, to } => {
+                DatagramRefused { from, to } => {
                     if let Some(&node) = self.nodes_by_address.get(from.ip()) {
                         hosts.datagram_refused(node, from, to);
                     }
@@ -173,11 +172,10 @@ impl Carrier {
                 .filter_map(|in_flight| in_flight.arrives_at.as_mut().filter(|time| **time > deadline));
             for arrival_time in late_arrivals {
                 *arrival_time = deadline;
-                expedited_steps.push(ScheduledStep::Arrival(side));
+                expedited_steps.push(Arrival(side));
             }
         }
-        let is_datagram =
-            |step: &ScheduledStep| matches!(step, ScheduledStep::Datagram { from, to, .. } if is_on_link(from, to));
+        let is_datagram = |step: &ScheduledStep| matches!(step, Datagram { from, to, .. } if is_on_link(from, to));
         let late_datagrams = self.schedule.extract_if((deadline, u64::MAX).., |_, step| is_datagram(step));
         expedited_steps.extend(late_datagrams.map(|(_, step)| step));
         for step in expedited_steps {
@@ -200,7 +198,7 @@ impl Carrier {
     ) {
         self.flows.insert(side, Flow::new(now, from, to, None));
         self.next_idle_check.get_or_insert(now + IDLE_CHECK_INTERVAL);
-        self.schedule_step(now + self.syn_timers.timeout, ScheduledStep::ConnectTimeout(side));
+        self.schedule_step(now + self.syn_timers.timeout, ConnectTimeout(side));
         self.send(now, side, Segment::Syn, links);
     }
 
@@ -230,7 +228,7 @@ impl Carrier {
         flow.report(self.tap, now, TappedContent::Segment(segment.to_tapped()), arrival_time.is_some());
         flow.in_flight.push_back(InFlightSegment { sent_at: now, arrives_at: arrival_time, segment });
         match arrival_time {
-            Some(arrival_time) => self.schedule_step(arrival_time, ScheduledStep::Arrival(side)),
+            Some(arrival_time) => self.schedule_step(arrival_time, Arrival(side)),
             None if is_queued => {}
             None => self.mark_lost(now, side, None),
         }
@@ -249,7 +247,7 @@ impl Carrier {
             match flow.way(now, links) {
                 Way::Open => {}
                 Way::Held => {
-                    self.schedule_step(now + HELD_POLL_INTERVAL, ScheduledStep::Arrival(side));
+                    self.schedule_step(now + HELD_POLL_INTERVAL, Arrival(side));
                     return Ok(());
                 }
                 Way::Cut => {
@@ -348,7 +346,7 @@ impl Carrier {
     /// and drops the request silently.
     fn handle_syn(&mut self, now: Duration, side: Side, hosts: &mut impl Hosts, links: &mut impl Links) -> bool {
         let Flow { local_address: local, remote_address: remote, .. } = self.flows[&side];
-        let node = self.nodes_by_address.get(remote.ip()).copied();
+        let node = self.node_at(*remote.ip());
         let mut dial_from =
             |from| node.ok_or(Refusal::Unreachable).and_then(|node| hosts.dial(node, remote.port(), from));
         let result = match dial_from(local) {
@@ -390,10 +388,7 @@ impl Carrier {
         match links.way(now, *from.ip(), *to.ip()) {
             Way::Open => {}
             Way::Held => {
-                return self.schedule_step(
-                    now + HELD_POLL_INTERVAL,
-                    ScheduledStep::Datagram { from, to, bytes: bytes.to_vec() },
-                );
+                return self.schedule_step(now + HELD_POLL_INTERVAL, Datagram { from, to, bytes: bytes.to_vec() });
             }
             Way::Cut => return,
         }
@@ -405,7 +400,7 @@ impl Carrier {
             let latency = links.send(now, &response).first().copied();
             report(self.tap, now, (to, from), TappedContent::PortUnreachable, usize::from(latency.is_some()));
             if let Some(latency) = latency {
-                self.schedule_step(now + latency, ScheduledStep::DatagramRefused { from, to });
+                self.schedule_step(now + latency, DatagramRefused { from, to });
             }
         }
     }

@@ -30,8 +30,7 @@ pub struct Network {
     pub engine: Engine,
     /// The mean one-way latency of a segment.
     pub latency: Duration,
-    rng_state: u64,
-    partitions: Vec<Partition>,
+    links: NetworkLinks,
     carrier: Carrier,
     client_count: u64,
     pending_events: Vec<NetworkEvent>,
@@ -71,8 +70,7 @@ impl Network {
         Network {
             engine,
             latency: Duration::from_millis(1),
-            rng_state: seed,
-            partitions: Vec::new(),
+            links: NetworkLinks { rng_state: seed, ..NetworkLinks::default() },
             carrier: Carrier::default(),
             client_count: 0,
             pending_events: Vec::new(),
@@ -90,7 +88,7 @@ impl Network {
     /// Partitions these hosts from all other hosts between the times `from` and `until`. The isolated hosts can still
     /// reach each other.
     pub fn partition(&mut self, isolated_hosts: impl IntoIterator<Item = Ipv4Addr>, from: Duration, until: Duration) {
-        self.partitions.push(Partition {
+        self.links.partitions.push(Partition {
             start: from,
             end: until,
             isolated_hosts: isolated_hosts.into_iter().collect(),
@@ -102,8 +100,8 @@ impl Network {
         self.client_count += 1;
         let client = Client(self.client_count);
         let from = SocketAddrV4::new(client_ip, 10_000 + (self.client_count % 50_000) as u16);
-        let (now, mut links) = (self.engine.now(), network_links(&self.partitions, self.latency, &mut self.rng_state));
-        self.carrier.open_connection(now, Side::Client(client), from, to, &mut links);
+        let links = self.links.with_latency(self.latency);
+        self.carrier.open_connection(self.engine.now(), Side::Client(client), from, to, links);
         client
     }
 
@@ -118,8 +116,8 @@ impl Network {
     }
 
     fn transmit(&mut self, client: Client, segment: Segment) {
-        let (now, mut links) = (self.engine.now(), network_links(&self.partitions, self.latency, &mut self.rng_state));
-        self.carrier.send(now, Side::Client(client), segment, &mut links);
+        let links = self.links.with_latency(self.latency);
+        self.carrier.send(self.engine.now(), Side::Client(client), segment, links);
     }
 
     /// Runs the cluster until the next event for the caller. Returns `None` if no event occurs by `deadline`.
@@ -142,8 +140,8 @@ impl Network {
                 return Ok(None);
             };
             self.engine.advance_to(next_time);
-            let mut links = network_links(&self.partitions, self.latency, &mut self.rng_state);
-            self.pending_events.extend(self.carrier.deliver_due(next_time, &mut self.engine, &mut links)?);
+            let links = self.links.with_latency(self.latency);
+            self.pending_events.extend(self.carrier.deliver_due(next_time, &mut self.engine, links)?);
         }
     }
 
@@ -154,24 +152,21 @@ impl Network {
             self.engine.refuse(end, Refusal::Unreachable);
             return self.pending_events.push(NetworkEvent::Unreachable(node, to));
         }
-        let (now, mut links) = (self.engine.now(), network_links(&self.partitions, self.latency, &mut self.rng_state));
-        let unhandled_event = self.carrier.route_event(now, event, &mut links);
+        let links = self.links.with_latency(self.latency);
+        let unhandled_event = self.carrier.route_event(self.engine.now(), event, links);
         self.pending_events.extend(unhandled_event.map(NetworkEvent::Program));
     }
 }
 
 /// The links of a [`Network`].
-struct NetworkLinks<'a> {
-    partitions: &'a [Partition],
+#[derive(Debug, Default)]
+struct NetworkLinks {
+    partitions: Vec<Partition>,
     latency: Duration,
-    rng_state: &'a mut u64,
+    rng_state: u64,
 }
 
-fn network_links<'a>(partitions: &'a [Partition], latency: Duration, rng_state: &'a mut u64) -> NetworkLinks<'a> {
-    NetworkLinks { partitions, latency, rng_state }
-}
-
-impl Links for NetworkLinks<'_> {
+impl Links for NetworkLinks {
     fn send(&mut self, now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
         // The latency is half of the mean plus an exponentially distributed delay.
         let uniform_sample = f64::from((self.next_u64() >> 32) as u32) / 2_f64.powi(32);
@@ -192,11 +187,17 @@ impl Links for NetworkLinks<'_> {
     }
 }
 
-impl NetworkLinks<'_> {
+impl NetworkLinks {
+    /// Adopts the network's latency, which its user may change at any time.
+    fn with_latency(&mut self, latency: Duration) -> &mut Self {
+        self.latency = latency;
+        self
+    }
+
     /// Returns the next random number from the `SplitMix64` generator.
     fn next_u64(&mut self) -> u64 {
-        *self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (*self.rng_state ^ *self.rng_state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.rng_state ^ self.rng_state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
         mixed ^ mixed >> 31
     }

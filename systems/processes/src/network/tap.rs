@@ -3,6 +3,8 @@
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
+use self::TappedSegment::{Data, Fin, Reset, Syn, SynAck};
+
 use super::flow::{Flow, Segment, Side};
 use super::{Carrier, Links, OpenConnection, Way};
 use crate::End;
@@ -61,9 +63,9 @@ impl TappedSegment<'_> {
     /// Returns the number of sequence numbers that the segment occupies.
     pub fn sequence_length(self) -> usize {
         match self {
-            TappedSegment::Syn | TappedSegment::SynAck | TappedSegment::Fin => 1,
-            TappedSegment::Data(bytes) => bytes.len(),
-            TappedSegment::Reset => 0,
+            Syn | SynAck | Fin => 1,
+            Data(bytes) => bytes.len(),
+            Reset => 0,
         }
     }
 }
@@ -71,11 +73,11 @@ impl TappedSegment<'_> {
 impl Segment {
     pub(super) fn to_tapped(&self) -> TappedSegment<'_> {
         match self {
-            Segment::Syn => TappedSegment::Syn,
-            Segment::SynAck => TappedSegment::SynAck,
-            Segment::Bytes(bytes) => TappedSegment::Data(bytes),
-            Segment::Fin => TappedSegment::Fin,
-            Segment::Refuse(_) | Segment::Reset => TappedSegment::Reset,
+            Segment::Syn => Syn,
+            Segment::SynAck => SynAck,
+            Segment::Bytes(bytes) => Data(bytes),
+            Segment::Fin => Fin,
+            Segment::Refuse(_) | Segment::Reset => Reset,
         }
     }
 }
@@ -126,7 +128,7 @@ impl Carrier {
     /// Reports bytes that `end` has sent, but that a fault discards before they reach the carrier.
     pub fn report_discarded_bytes(&self, now: Duration, end: End, bytes: &[u8]) {
         if let Some(flow) = self.flows.get(&Side::Program(end)) {
-            flow.report(self.tap, now, TappedContent::Segment(TappedSegment::Data(bytes)), false);
+            flow.report(self.tap, now, TappedContent::Segment(Data(bytes)), false);
         }
     }
 

@@ -55,8 +55,9 @@ impl Child {
         group::lead_new_group(&mut guard);
         guard.stdout(Stdio::null()).stderr(Stdio::null());
         match Engine::between_runs(|| guard.spawn()) {
-            Ok(guard) => Child { process, guard_process: guard, stdout_chunks, input: None, log_watcher: None }
-                .attach_streams(log),
+            Ok(guard_process) => {
+                Child { process, guard_process, stdout_chunks, input: None, log_watcher: None }.attach_streams(log)
+            }
             Err(error) => {
                 process.kill()?;
                 process.wait()?;

@@ -79,16 +79,14 @@ impl RealTime {
         let addresses = Addresses::claim().map_err(Error::system(
             "binding loopback addresses other than 127.0.0.1 (on macOS, add them with `ifconfig lo0 alias`)",
         ))?;
-        let (nodes, proxies, relayed_connections, pending_events) = Default::default();
-        let dir = dir.to_owned();
         Ok(RealTime {
-            dir,
+            dir: dir.to_owned(),
             addresses,
             ports,
-            nodes,
-            proxies,
-            connections: relayed_connections,
-            pending_events,
+            nodes: Vec::new(),
+            proxies: Vec::new(),
+            connections: Connections::default(),
+            pending_events: Vec::new(),
             start_time: None,
             now: Duration::ZERO,
         })
@@ -101,9 +99,8 @@ impl RealTime {
         self.addresses.add(machine.address);
         let node = NodeId(self.nodes.len());
         for &port in &self.ports {
-            let (listen_ip, cluster_ip) = (self.addresses.proxy_ip(node), machine.address);
-            let (listen_address, cluster_address) =
-                (SocketAddrV4::new(listen_ip, port), SocketAddrV4::new(cluster_ip, port));
+            let listen_address = SocketAddrV4::new(self.addresses.proxy_ip(node), port);
+            let cluster_address = SocketAddrV4::new(machine.address, port);
             let listener = match TcpListener::bind(listen_address) {
                 // If the program needs this privileged port, it reports the error itself.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => continue,
@@ -137,9 +134,9 @@ impl RealTime {
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
         let mut events = std::mem::take(&mut self.pending_events);
         let leader_pids: Vec<u32> = self.nodes.iter().map(|node| node.child.as_ref().map_or(0, Child::pid)).collect();
-        for Proxy { listener, listen_address: proxy_address, cluster_address: destination } in &self.proxies {
+        for Proxy { listener, listen_address, cluster_address } in &self.proxies {
             while let Ok((stream, SocketAddr::V4(from))) = listener.accept() {
-                let owner = owner::find_owner(from, *proxy_address, &leader_pids);
+                let owner = owner::find_owner(from, *listen_address, &leader_pids);
                 let owner = owner.and_then(|owner| leader_pids.iter().position(|leader| *leader == owner));
                 // The process that connected has exited or does not belong to this cluster.
                 let Some(node) = owner.map(NodeId) else { continue };
@@ -148,7 +145,7 @@ impl RealTime {
                     .connections
                     .add(node, stream, from)
                     .map_err(Error::system("setting up a nonblocking socket"))?;
-                events.push(Event::Dials { end, node, from, to: *destination });
+                events.push(Event::Dials { end, node, from, to: *cluster_address });
             }
         }
         self.connections.poll(&mut events);

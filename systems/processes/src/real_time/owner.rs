@@ -53,8 +53,7 @@ fn process_group_id(pid: u32) -> Option<u32> {
 fn find_owner_with_lsof(from: SocketAddrV4, leader_pids: &[u32]) -> Option<u32> {
     let socket_filter = format!("-iTCP@{}:{}", from.ip(), from.port());
     let output = Command::new("lsof").args(["-nP", "-Fg", "-g", &socket_filter]).output().ok()?;
-    let lsof_output = String::from_utf8_lossy(&output.stdout).into_owned();
-    lsof_output
+    String::from_utf8_lossy(&output.stdout)
         .lines()
         .filter_map(|line| line.strip_prefix('g')?.parse().ok())
         .find(|group| leader_pids.contains(group))

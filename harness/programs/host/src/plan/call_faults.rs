@@ -59,11 +59,6 @@ impl CallFailures {
     }
 }
 
-/// Returns the kinds of calls between the nodes in a run without faults.
-fn observed_calls(registry: &Registry) -> Vec<ObservedCall> {
-    registry.cluster().map(observe_calls).unwrap_or_default()
-}
-
 /// Returns the call faults of one round, with times relative to the main phase. Consecutive rounds try every failure of
 /// every kind of call.
 pub(super) fn call_schedule(
@@ -76,7 +71,7 @@ pub(super) fn call_schedule(
     let Some(cluster) = registry.cluster() else { return Schedule::new() };
     let tolerates_crashes =
         registry.systems().first().is_some_and(|system| system.claim_under(&["call-crash"]).is_some());
-    let faults = call_faults(failures, &observed_calls(registry), cluster, nodes, tolerates_crashes);
+    let faults = call_faults(failures, &observe_calls(cluster), cluster, nodes, tolerates_crashes);
     let length_ms = to_millis(length);
     let slot_ms = failures.slot_ms().min(length_ms);
     let (slot_count, fault_count) = (length_ms / slot_ms.max(1), faults.len() as u64);

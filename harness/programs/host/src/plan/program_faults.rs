@@ -25,10 +25,9 @@ pub(crate) fn add_configured(
     nodes: &[String],
 ) -> Result<(), String> {
     for nemesis in nemeses {
-        let node_kind = registry.node_kind();
         let is_configured = [CALLS.name, COMMAND.name, UPGRADE.name].contains(&nemesis.name);
         let Some(family) = nemesis.families.first().filter(|_| is_configured) else { continue };
-        if let Some(reason) = node_kind.unsupported_reason(family) {
+        if let Some(reason) = registry.node_kind().unsupported_reason(family) {
             return Err(reason);
         }
         let Some(cluster) = registry.cluster() else { continue };

@@ -68,7 +68,7 @@ impl Secrets {
     }
 
     /// Overwrites each secret in `bytes`.
-    pub(crate) fn mask_bytes(&self, bytes: &mut [u8]) {
+    fn mask_bytes(&self, bytes: &mut [u8]) {
         for spelling in &self.spellings {
             spelling.mask(bytes);
         }

@@ -58,14 +58,14 @@ fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> 
     let planned = |index: &u64| op_positions.get(index).map(|(client, op_index)| &plan.scripts[*client][*op_index]);
     let key = evidence.operations.iter().find_map(planned)?.op.key.as_ref()?;
     let to_recorded_write = |operation: &Operation<'_>| {
-        let planned = planned(&operation.index())
+        let planned_op = planned(&operation.index())
             .filter(|write| write.op.key.as_ref() == Some(key) && !(workload.pure)(&write.op))?;
         let end_time = operation.completion.map_or(Duration::MAX, |event| event.time);
-        let (ended_ms, outcome) = (to_millis(end_time), operation.outcome());
+        let outcome = operation.outcome();
         let is_acknowledged = matches!(outcome, Outcome::Ok(_));
         (!matches!(outcome, Outcome::Fail)).then_some(RecordedWrite {
-            planned_op: planned,
-            completed_at_ms: ended_ms,
+            planned_op,
+            completed_at_ms: to_millis(end_time),
             is_acknowledged,
         })
     };
@@ -92,8 +92,8 @@ fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> 
             scripts.push(vec![planned]);
         }
     }
-    let (setup_ops, final_reads) = ((workload.setup)(&scripts), (workload.finale)(&scripts));
-    let candidate = Plan { scripts, setup: setup_ops, finale: final_reads, schedule: vec![fault], ..plan.clone() };
+    let (setup, finale) = ((workload.setup)(&scripts), (workload.finale)(&scripts));
+    let candidate = Plan { scripts, setup, finale, schedule: vec![fault], ..plan.clone() };
     Some(truncate_plan(&candidate, last_event_end_ms(&candidate), workload))
 }
 

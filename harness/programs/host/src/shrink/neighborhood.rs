@@ -38,9 +38,7 @@ const MAX_CLIENTS: usize = 60;
 
 /// Tries short runs with at most one fault and a few operations, shifted to the start of the run.
 pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let neighborhood = Neighborhood::new(search);
-    let (minimal_plan, small_plan) =
-        (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, EXTRA_OP_COUNTS[2]));
+    let [minimal_plan, small_plan] = build_plans(search, EXTRA_OP_COUNTS[2]);
     let mut schedules: Vec<Vec<&Step>> =
         suspect_faults(search, &minimal_plan).into_iter().map(|step| vec![step]).collect();
     // An anomaly that persists until the final reads usually needs a fault, so in that case try the empty schedule
@@ -212,8 +210,7 @@ pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), Simulatio
     if search.plan().schedule.len() < 2 {
         return Ok(());
     }
-    let neighborhood = Neighborhood::new(search);
-    let (minimal_plan, full_plan) = (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, usize::MAX));
+    let [minimal_plan, full_plan] = build_plans(search, usize::MAX);
     let candidates =
         suspect_faults(search, &minimal_plan).into_iter().map(|step| with_schedule(&full_plan, &[step])).collect();
     accept_first_smaller(search, candidates).map(drop)
@@ -221,9 +218,8 @@ pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), Simulatio
 
 /// Tries the 2 faults nearest to the counterexample, then the nearest 4, and so on.
 pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let neighborhood = Neighborhood::new(search);
-    let (minimal_plan, full_plan) = (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, usize::MAX));
-    let nearby_faults: Vec<&Step> = faults_by_distance(search, &minimal_plan);
+    let [minimal_plan, full_plan] = build_plans(search, usize::MAX);
+    let nearby_faults = faults_by_distance(search, &minimal_plan);
     let fault_counts = (1..8).map(|doublings| 1 << doublings).filter(|count| *count < nearby_faults.len());
     let candidates = fault_counts.map(|count| with_schedule(&full_plan, &nearby_faults[..count])).collect();
     accept_first_smaller(search, candidates).map(drop)
@@ -307,4 +303,10 @@ fn last_op_before_stall(search: &Search<'_>, pinned_plan: &Plan) -> BTreeSet<OpP
 /// Returns the key of an operation, or the keys of a transaction's steps.
 fn accessed_keys(op: &Op) -> impl Iterator<Item = &str> {
     op.key.as_deref().into_iter().chain(op.args.iter().filter_map(|micro_op| micro_op[1].as_str()))
+}
+
+/// Returns a plan with only the counterexample, and one that also has the nearest `extra_count` operations.
+fn build_plans(search: &Search<'_>, extra_count: usize) -> [Plan; 2] {
+    let neighborhood = Neighborhood::new(search);
+    [0, extra_count].map(|count| neighborhood.build_plan(search, count))
 }

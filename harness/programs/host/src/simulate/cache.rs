@@ -24,7 +24,7 @@ pub(super) struct CacheKey(String);
 /// The result of some work, and the versions of the host files that it depends on.
 pub(super) struct CacheEntry {
     header: Header,
-    data: Vec<u8>,
+    pub(super) data: Vec<u8>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -65,10 +65,6 @@ impl CacheEntry {
         if let Some(dir) = cache_dir() {
             let _ = self.write(&dir, &key.0).and_then(|()| remove_oldest_files(&dir, MAX_CACHE_BYTES));
         }
-    }
-
-    pub(super) fn data(&self) -> &[u8] {
-        &self.data
     }
 
     /// Returns the host files that the entry depends on.
@@ -153,7 +149,7 @@ mod tests {
         fs::write(&script, "SELECT 1").unwrap();
         let store = || CacheEntry::new(b"a\nb".to_vec(), vec![script.clone()]).write(dir.path(), "key").unwrap();
         store();
-        assert_eq!(CacheEntry::read(&stored_entry).unwrap().data(), b"a\nb");
+        assert_eq!(CacheEntry::read(&stored_entry).unwrap().data, b"a\nb");
         fs::write(&script, "SELECT 10").unwrap();
         assert!(CacheEntry::read(&stored_entry).is_none());
         store();

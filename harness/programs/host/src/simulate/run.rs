@@ -185,14 +185,9 @@ fn take_recording(
 
     let case = &state.case;
     let stopped_services: Vec<String> = case.nodes.iter().filter(|node| programs.stays_down(node)).cloned().collect();
-    let mut recording = Recording {
-        mistakes: node_errors::take(),
-        files_read: programs.files_read(),
-        statuses: programs.exit_statuses(),
-        timers: programs.timer_counts(),
-        readings: programs.take_readings(),
-        ..state.take_recording(end, &stopped_services)
-    };
+    let mut recording = Recording { mistakes: node_errors::take(), ..state.take_recording(end, &stopped_services) };
+
+    programs.add_to_recording(&mut recording);
 
     let mut checks = take_checks(case.main_phase().end);
     redis_keys::accept_used_keys(&mut checks, case, &recording.record, &recording.contents);
@@ -202,7 +197,6 @@ fn take_recording(
     annotations.guesses = take_guesses();
     annotations.crashes = crashes;
     annotations.stopped_services = stopped_services;
-    (annotations.program_output, annotations.search_paths) = programs.take_provenance();
     Ok(recording)
 }
 

@@ -17,13 +17,9 @@ use nix::libc;
 use nix::poll::PollFlags;
 use nix::sys::stat::fstat;
 
-use crate::Error;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::DescriptorKind;
-use crate::engine::tasks::{ProcessId, Thread, Wait, WatchedFd};
-use crate::engine::{Engine, sys};
+use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine, ProcessId, Thread, Wait, WatchedFd, sys};
 use crate::exec::ConsoleState;
-use crate::program::{NodeId, Program};
+use crate::{Error, NodeId, Program};
 use streams::{FileId, Streams};
 
 /// The value of `Process::exec_number` for the processes of a console. Other commands count up from 1.
@@ -89,7 +85,7 @@ impl Engine {
             console.streams.drain().map_err(relay_error())?;
             return Ok(ConsoleState::Exited(console.exit_status.unwrap_or(-libc::SIGKILL)));
         }
-        let state = self.console_wait_state(node, console.streams.input_id());
+        let state = self.console_wait_state(node, console.streams.input_id);
         let max_wait = if state == ConsoleState::NeedsInput { IDLE_POLL_INTERVAL } else { max_wait };
         let activity = console.streams.relay(max_wait).map_err(relay_error())?;
         if let Some(signal) = activity.ending_signal {
@@ -111,7 +107,7 @@ impl Engine {
 
     fn console_wait_state(&self, node: NodeId, input: FileId) -> ConsoleState {
         let is_in_command = |thread: &&Thread| {
-            thread.node == node && self.tasks.processes[&thread.process].exec_number == Some(CONSOLE_EXEC_NUMBER)
+            thread.node == node && self.tasks[thread.process].exec_number == Some(CONSOLE_EXEC_NUMBER)
         };
         let threads = self.tasks.threads.values().filter(is_in_command);
         let awaited: Vec<Awaited> = threads.map(|thread| classify_wait(thread, input)).collect();
@@ -123,9 +119,9 @@ impl Engine {
     }
 
     /// Handles the job control requests for the terminal of a console. Returns `None` for any other `ioctl`.
-    pub(crate) fn handle_console_ioctl(&mut self, call: &Call, request: u64) -> Result<Option<Action>, CallError> {
+    pub(crate) fn handle_console_ioctl(&mut self, call: &Call, request: u64) -> CallResult<Option<Action>> {
         let Some(console) = &self.nodes[call.node.0].execs.console else { return Ok(None) };
-        let (input, fd) = (console.streams.input_id(), call.int_arg(0));
+        let (input, fd) = (console.streams.input_id, call.fd());
         let is_handled = [libc::TIOCGPGRP, libc::TIOCSPGRP, libc::TCSETS, libc::TCSETSW, libc::TCSETSF];
         if !is_handled.contains(&request)
             || self.descriptor(call, fd)?.kind != DescriptorKind::Other

@@ -44,7 +44,8 @@ impl FileId {
 pub(super) struct Streams {
     /// The write end of the command's standard input, or `None` after the end of the input.
     input: Option<File>,
-    input_id: FileId,
+    /// The file that is the command's standard input.
+    pub(super) input_id: FileId,
     /// The input that has been read but does not fit into `input` yet.
     pending_input: Vec<u8>,
     /// The read ends of the command's output. A stream is removed at its end.
@@ -111,11 +112,6 @@ impl Streams {
         let (input, input_id) = (Some(input.into()), FileId::of(&stdin)?);
         let streams = Streams { input, input_id, pending_input: Vec::new(), outputs, terminal };
         Ok((streams, [stdin, stdout, stderr].map(Stdio::from)))
-    }
-
-    /// Returns the file that is the command's standard input.
-    pub(super) fn input_id(&self) -> FileId {
-        self.input_id
     }
 
     pub(super) fn terminal_path(&self) -> Option<&Path> {

@@ -16,8 +16,8 @@ use nix::unistd::Pid;
 use super::image::{self, AddressSpace, LinkMap, word_at};
 use super::registers::RegisterFile;
 use crate::debugging::CoreContents;
+use crate::engine::Process;
 use crate::engine::siginfo::Siginfo;
-use crate::engine::tasks::Process;
 
 const PAGE_BYTES: u64 = 4096;
 

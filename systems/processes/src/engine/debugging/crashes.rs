@@ -11,11 +11,10 @@ use nix::sys::ptrace;
 
 use super::core_file::{self, CoreSource};
 use super::image::{self, LinkMap, word_at};
+use crate::NodeId;
 use crate::debugging::{CoreContents, CoreFile, Crash};
-use crate::engine::Engine;
 use crate::engine::siginfo::Siginfo;
-use crate::engine::tasks::{Thread, ThreadId};
-use crate::program::NodeId;
+use crate::engine::{Engine, Thread, ThreadId};
 
 /// The signals that report an error in the program itself.
 const CRASH_SIGNALS: [i32; 7] =
@@ -67,7 +66,7 @@ impl Engine {
         if !CRASH_SIGNALS.contains(&info.signal()) {
             return;
         }
-        let Thread { tid, process, .. } = self.tasks.threads[&id];
+        let Thread { tid, process, .. } = self.tasks[id];
         let Ok(registers) = ptrace::getregs(tid) else { return };
         if !is_fatal {
             let handled_signal = HandledSignal { thread: id, info: *info, stack_pointer: registers.rsp };
@@ -85,7 +84,7 @@ impl Engine {
     }
 
     fn record_crash(&mut self, id: ThreadId, info: &Siginfo, instruction_pointer: u64) {
-        let process = &self.tasks.processes[&self.tasks.threads[&id].process];
+        let process = &self.tasks[self.tasks[id].process];
         let (node, pid, program) = (process.node, process.virtual_pid, process.program_name.clone());
         let log = &mut self.debugging.crashes;
         let handled = log.last_handled_signal.filter(|handled| handled.thread == id);
@@ -119,7 +118,7 @@ impl Engine {
         (dir, name): (&Path, &str),
         contents: CoreContents,
     ) -> io::Result<CoreFile> {
-        let thread = &self.tasks.threads[&id];
+        let thread = &self.tasks[id];
         let node = &self.nodes[thread.node.0];
         let other_threads = self.live_threads(thread.process).filter(|other| other.tid != thread.tid);
         let mut threads = Vec::new();
@@ -129,7 +128,7 @@ impl Engine {
         let link_map = LinkMap::read(node, thread.tid);
         let source = CoreSource {
             tid: thread.tid,
-            process: &self.tasks.processes[&thread.process],
+            process: &self.tasks[thread.process],
             info,
             threads,
             interrupted_stack_pointer,
@@ -195,16 +194,11 @@ impl SavedFiles<'_> {
     }
 }
 
-/// Returns the `si_code` of a signal.
-fn signal_code(info: &Siginfo) -> i32 {
-    word_at(&info.0, 1) as i32
-}
-
 fn is_from_kernel(info: &Siginfo) -> bool {
-    signal_code(info) > 0
+    info.code() > 0
 }
 
 /// Returns `si_addr`. The kernel reports no address for a general protection fault.
 fn fault_address(info: &Siginfo) -> Option<u64> {
-    (is_from_kernel(info) && signal_code(info) != libc::SI_KERNEL).then(|| word_at(&info.0, 2))
+    (is_from_kernel(info) && info.code() != libc::SI_KERNEL).then(|| word_at(&info.0, 2))
 }

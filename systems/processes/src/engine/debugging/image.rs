@@ -14,9 +14,8 @@ use std::path::{Path, PathBuf};
 use nix::libc;
 use nix::unistd::Pid;
 
-use crate::engine::memory::Memory;
-use crate::engine::node::Node;
-use crate::program::PROJECT_DIRECTORY;
+use crate::PROJECT_DIRECTORY;
+use crate::engine::{Memory, Node};
 
 /// The maximum length of a list in the program's memory. A crashed program may have corrupted the list.
 const MAX_LIST_ENTRIES: usize = 4096;
@@ -135,9 +134,9 @@ impl LinkMap {
 
     /// Reads consecutive words, and records their addresses.
     fn read_words<const N: usize>(&mut self, memory: Memory, address: u64) -> Option<[u64; N]> {
-        let bytes = memory.read_bytes(address, 8 * N).ok()?;
-        self.address_ranges.push(address..address + bytes.len() as u64);
-        Some(std::array::from_fn(|index| word_at(&bytes, index)))
+        let words = memory.read_words(address).ok()?;
+        self.address_ranges.push(address..address + 8 * N as u64);
+        Some(words)
     }
 }
 

@@ -22,10 +22,9 @@ use std::fs;
 
 use nix::unistd::Pid;
 
+use crate::NodeId;
 use crate::debugging::ProcessInfo;
-use crate::engine::Engine;
-use crate::engine::tasks::{ProcessId, Thread};
-use crate::program::NodeId;
+use crate::engine::{Engine, ProcessId, Thread};
 
 /// The engine's state for crashes and for gdb.
 #[derive(Debug, Default)]
@@ -63,7 +62,7 @@ impl Engine {
     fn without_watchdog<T>(&mut self, process: ProcessId, work: impl FnOnce(&mut Engine) -> T) -> T {
         self.watchdog.record_idle();
         let result = work(self);
-        self.watchdog.set_running_process(self.tasks.processes[&process].pid);
+        self.watchdog.set_running_process(self.tasks[process].pid);
         result
     }
 }

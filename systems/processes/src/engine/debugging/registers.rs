@@ -6,9 +6,7 @@ use nix::unistd::Pid;
 
 use super::image::word_at;
 use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS};
-use crate::engine::memory::Memory;
-use crate::engine::tasks::{ProcessId, Thread};
-use crate::engine::{Engine, sys};
+use crate::engine::{Engine, Memory, ProcessId, Thread, sys};
 
 /// The sizes of `user_regs_struct` and `user_fpregs_struct`.
 const GENERAL_BYTES: usize = 216;
@@ -124,7 +122,7 @@ impl Engine {
     /// information, so a thread inside that code appears at the place to which it will return.
     pub(super) fn visible_registers(&self, thread: &Thread) -> Result<RegisterFile, Errno> {
         let mut registers = RegisterFile::read(thread.tid)?;
-        let call_sites = &self.tasks.processes[&thread.process].call_sites;
+        let call_sites = &self.tasks[thread.process].call_sites;
         if let Some(address) = call_sites.address_after_call(registers.instruction_pointer()) {
             registers.set_word(RIP, address);
         }
@@ -138,7 +136,7 @@ impl Engine {
 
     /// Returns whether `address` is in code that the engine has added to a process.
     pub(super) fn is_in_engine_code(&self, process: ProcessId, address: u64) -> bool {
-        is_in_clock_code(address) || self.tasks.processes[&process].call_sites.address_after_call(address).is_some()
+        is_in_clock_code(address) || self.tasks[process].call_sites.address_after_call(address).is_some()
     }
 }
 

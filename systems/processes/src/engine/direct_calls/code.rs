@@ -194,7 +194,7 @@ pub(super) fn zone_near(site: u64) -> Option<u64> {
 
 /// Returns whether an instruction address lies in a zone of stubs.
 pub(crate) fn is_in_stub(address: u64) -> bool {
-    STUB_ZONE_ADDRESSES.into_iter().any(|zone| (zone..zone + ZONE_BYTES).contains(&address))
+    find_stub(address).is_some()
 }
 
 /// Returns whether an instruction address lies in the fast half of a stub.

@@ -10,27 +10,23 @@ mod code;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use nix::errno::Errno;
 use nix::libc;
 use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
-use crate::engine::calls::{Call, CallError};
-use crate::engine::connections::{Connection, ConnectionState};
-use crate::engine::descriptors::{Descriptor, DescriptorKind};
-use crate::engine::direct_calls::code::{
+use self::code::{
     BRANCH_SCAN_BYTES, CALL_SITE_BYTES, JUMP_BYTES, MAX_STUBS_PER_ZONE, Stub, StubKind, ZONE_BYTES,
     has_branch_into_site, zone_near,
 };
-pub(crate) use crate::engine::direct_calls::code::{is_in_fast_half, is_in_stub, stub_filter_prefix};
-use crate::engine::memory::Memory;
+pub(crate) use self::code::{is_in_fast_half, is_in_stub, stub_filter_prefix};
+use crate::engine::breakpoints::try_poke;
+use crate::engine::connections::{Connection, ConnectionState};
 use crate::engine::poll::FREE_EMPTY_POLLS;
 use crate::engine::start::poke;
-use crate::engine::tasks::{ProcessId, Thread, ThreadId, Wait};
-use crate::program::NodeId;
+use crate::engine::{
+    Call, CallError, CallResult, Descriptor, DescriptorKind, Engine, Memory, ProcessId, Registers, Thread, ThreadId,
+};
+use crate::{Error, NodeId};
 
 /// The number of calls after which a site is patched. For fewer calls, patching costs more than it saves.
 const PATCH_THRESHOLD: u32 = 50;
@@ -79,8 +75,8 @@ impl Engine {
     /// Allows a thread that is about to resume to make up to `max_calls` direct calls before the time `expires_at`.
     /// Later calls trap.
     pub(crate) fn grant_direct_calls(&mut self, thread_id: ThreadId, max_calls: u32, expires_at: Duration) {
-        let (node, process_id) = (self.tasks.threads[&thread_id].node, self.tasks.threads[&thread_id].process);
-        let process = self.tasks.processes.get_mut(&process_id).expect("a live thread has a live process");
+        let Thread { node, process: process_id, virtual_tid, empty_poll_count, .. } = self.tasks[thread_id];
+        let process = self.tasks.process_mut(process_id);
         if process.call_sites.patched_sites.is_empty() {
             return;
         }
@@ -105,8 +101,8 @@ impl Engine {
             node_state.clock.publish_direct_fds(&bitmaps);
         }
         node_state.direct_budget.granted_calls = if allows_direct_calls { u64::from(max_calls) } else { 0 };
-        let empty_polls_left = FREE_EMPTY_POLLS.saturating_sub(self.tasks.threads[&thread_id].empty_poll_count);
-        node_state.clock.publish_ids(self.tasks.threads[&thread_id].virtual_tid, process.virtual_pid);
+        let empty_polls_left = FREE_EMPTY_POLLS.saturating_sub(empty_poll_count);
+        node_state.clock.publish_ids(virtual_tid, process.virtual_pid);
         node_state.clock.grant_direct_calls(
             node_state.direct_budget.granted_calls,
             empty_polls_left,
@@ -117,7 +113,7 @@ impl Engine {
 
     /// Revokes a thread's budget, and returns the number of direct calls that it made since it was resumed.
     pub(crate) fn take_direct_call_count(&mut self, thread_id: ThreadId) -> u32 {
-        let Thread { node, process, .. } = self.tasks.threads[&thread_id];
+        let Thread { node, process, .. } = self.tasks[thread_id];
         let node_state = &mut self.nodes[node.0];
         let granted_calls = std::mem::take(&mut node_state.direct_budget.granted_calls);
         if granted_calls == 0 {
@@ -136,9 +132,8 @@ impl Engine {
 
     /// Returns whether the call closes a file that needs no cleanup in the engine.
     pub(crate) fn can_close_directly(&self, call: &Call) -> bool {
-        let descriptor = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0));
         call.number == S::close
-            && descriptor.is_some_and(|descriptor| {
+            && self.cached_descriptor(call).is_some_and(|descriptor| {
                 descriptor.allows_direct && descriptor.kind == DescriptorKind::File && descriptor.engine_copy.is_none()
             })
     }
@@ -172,20 +167,16 @@ impl Engine {
         if GET_ID_CALLS.contains(&call.number) {
             return true;
         }
-        if ![&READ_CALLS[..], &POLL_CALLS, &OTHER_TRANSFER_CALLS]
-            .into_iter()
-            .flatten()
-            .any(|eligible_call| *eligible_call == call.number)
-        {
+        if ![&READ_CALLS[..], &POLL_CALLS, &OTHER_TRANSFER_CALLS].iter().any(|calls| calls.contains(&call.number)) {
             return false;
         }
-        let Some(descriptor) = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0)) else {
+        let Some(descriptor) = self.cached_descriptor(call) else {
             return false;
         };
         let is_direct = self.is_direct_eligible(descriptor, call.number);
         if is_direct
             && !descriptor.allows_direct
-            && let Some(descriptor) = self.process(call).descriptors.get_mut(&call.int_arg(0))
+            && let Some(descriptor) = self.process(call).descriptors.get_mut(&call.fd())
         {
             descriptor.allows_direct = true;
         }
@@ -212,7 +203,7 @@ impl Engine {
     pub(crate) fn disable_direct_calls(&mut self, inode: u64) {
         for process in self.tasks.processes.values_mut() {
             let has_direct_fd =
-                process.descriptors.iter().any(|(_, descriptor)| descriptor.allows_direct && descriptor.inode == inode);
+                process.descriptors.values().any(|descriptor| descriptor.allows_direct && descriptor.inode == inode);
             if has_direct_fd {
                 let duplicates = process.descriptors.values_mut().filter(|descriptor| descriptor.inode == inode);
                 duplicates.for_each(|descriptor| descriptor.allows_direct = false);
@@ -221,11 +212,11 @@ impl Engine {
     }
 
     /// Replaces the `syscall` at `site` with a jump to a stub. Returns `None` if the site cannot be patched now.
-    fn patch_call_site(&mut self, call: &Call, site: u64) -> Result<Option<Registers>, CallError> {
+    fn patch_call_site(&mut self, call: &Call, site: u64) -> CallResult<Option<Registers>> {
         let (Some(zone), Ok(original_code)) = (zone_near(site), Memory(call.tid).read::<CALL_SITE_BYTES>(site)) else {
             return Ok(None);
         };
-        let sites = &self.tasks.processes[&call.process].call_sites;
+        let sites = &self.tasks[call.process].call_sites;
         let (existing_index, zone_stub_count) =
             (sites.stub_indexes.get(&site).copied(), sites.stub_counts.get(&zone).copied());
         let stub_kind = match call.number {
@@ -242,9 +233,7 @@ impl Engine {
         if nearby_code.map_or(true, |code| has_branch_into_site(&code, site - BRANCH_SCAN_BYTES, site)) {
             return Ok(None);
         }
-        let is_vfork_parent =
-            |wait: &Option<Wait>| matches!(wait, Some(Wait::VforkChild(child)) if *child == call.process);
-        if self.tasks.threads.values().any(|thread| is_vfork_parent(&thread.wait))
+        if self.tasks.threads.values().any(|thread| thread.awaits_vfork_child(call.process))
             || self.is_other_thread_in_site(call, site)
         {
             // Reset the count, so that patching is retried later.
@@ -262,9 +251,7 @@ impl Engine {
         let halves =
             stub.halves.iter().filter(|_| existing_index.is_none()).map(|(address, half)| (*address, &half[..]));
         for (address, bytes) in halves.chain([(site, &stub.jump[..])]) {
-            let map_error =
-                |error: Errno| CallError::Fatal(Error::system("patching a system call in a program's code")(error));
-            poke(call.tid, address, bytes).map_err(map_error)?;
+            poke(call.tid, address, bytes).map_err(Error::system("patching a system call in a program's code"))?;
         }
         let sites = &mut self.process(call).call_sites;
         if existing_index.is_none() {
@@ -287,7 +274,7 @@ impl Engine {
 
     /// Maps a stub zone and returns its initial stub count. If the address is already in use, the zone is recorded as
     /// full.
-    fn map_zone(&mut self, call: &Call, zone: u64) -> Result<u64, CallError> {
+    fn map_zone(&mut self, call: &Call, zone: u64) -> CallResult<u64> {
         let prot = (libc::PROT_READ | libc::PROT_EXEC) as u64;
         let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
         let mapped_address = self.inject_syscall(call, S::mmap, &[zone, ZONE_BYTES, prot, flags, u64::MAX, 0])?;
@@ -307,11 +294,7 @@ impl Engine {
                 if Memory(thread.tid).read(site) != Ok(jump) {
                     continue;
                 }
-                match poke(thread.tid, site, &original_code) {
-                    // These errors mean that the code was unmapped or the process has exited.
-                    Ok(()) | Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
-                    Err(error) => return Err(Error::system("restoring a program's code")(error)),
-                }
+                try_poke(thread.tid, site, &original_code).map_err(Error::system("restoring a program's code"))?;
             }
         }
         Ok(())

@@ -10,9 +10,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
 
-use crate::Error;
 use crate::engine::Engine;
-use crate::program::NodeId;
+use crate::{Error, NodeId};
 
 const DIRECTORY: u64 = 0;
 const FILE: u64 = 1;
@@ -43,7 +42,7 @@ impl Engine {
         for (volume, root) in (0..).zip(node.volumes()) {
             save_volume(&mut archive, volume, &root, node.log_inode).map_err(Error::system("saving a node's disk"))?;
         }
-        for path in node.files.detached_paths() {
+        for path in &node.files.detached_paths {
             Record { kind: DETACHED_PATH, volume: 0, mode: 0, length: 0, path, data: &[] }.write(&mut archive);
         }
         Ok(Some(archive))
@@ -58,13 +57,12 @@ impl Engine {
             while !archive.is_empty() {
                 let record = Record::read(&mut archive).ok_or(io::ErrorKind::InvalidData)?;
                 if record.kind == DETACHED_PATH {
-                    node.files.detach(record.path);
+                    node.files.detached_paths.insert(record.path.into());
                     continue;
                 }
                 let metadata = record.restore(&volumes)?;
                 // The file may reuse the inode of a file that an earlier disk of the node contained.
-                let start_date = node.disk.inodes.start_date;
-                node.disk.inodes.record_created(metadata.dev(), metadata.ino(), start_date);
+                node.disk.inodes.record_created(&metadata, node.disk.inodes.start_date);
             }
             Ok(())
         };

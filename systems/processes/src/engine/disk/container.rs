@@ -3,13 +3,11 @@
 use std::path::PathBuf;
 use std::{fs, io};
 
-use super::faults::clear_dir;
-use crate::Error;
-use crate::engine::Engine;
+use super::faults::{clear_dir, remove_recursively};
 use crate::engine::ipc::Ipc;
-use crate::engine::node::Node;
 use crate::engine::vfs::{FinalLink, Layer, MountKind};
-use crate::program::NodeId;
+use crate::engine::{Engine, Node};
+use crate::{Error, NodeId};
 
 impl Engine {
     /// Kills a node's processes, and makes its next program get the ID of its first program. Empties its shared memory
@@ -49,11 +47,7 @@ impl Node {
                 let entry = entry?;
                 let logical_path = directory.logical_path.join(entry.file_name());
                 if !mount_points.iter().any(|mount_point| mount_point.starts_with(&logical_path)) {
-                    if entry.file_type()?.is_dir() {
-                        fs::remove_dir_all(entry.path())
-                    } else {
-                        fs::remove_file(entry.path())
-                    }?;
+                    remove_recursively(&entry)?;
                 }
             }
         }

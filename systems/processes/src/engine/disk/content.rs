@@ -12,7 +12,7 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::engine::disk::mmap::Snapshot;
+use super::mmap::Snapshot;
 
 pub(super) const PAGE_BYTES: u64 = 4096;
 const SECTOR_BYTES: u64 = 512;
@@ -248,9 +248,8 @@ impl DurableContent {
 
 /// Writes `count` bytes at `start`, taking them from `durable_bytes` and padding with zeros.
 fn write_zero_padded(file: &File, durable_bytes: &[u8], start: u64, count: u64) -> io::Result<()> {
-    let mut bytes = vec![0; count as usize];
-    let copy_length = durable_bytes.len().min(bytes.len());
-    bytes[..copy_length].copy_from_slice(&durable_bytes[..copy_length]);
+    let mut bytes = durable_bytes.to_vec();
+    bytes.resize(count as usize, 0);
     file.write_all_at(&bytes, start)
 }
 

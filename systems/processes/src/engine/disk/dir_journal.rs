@@ -17,7 +17,7 @@ use std::time::Duration;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use nix::sys::stat::fstat;
 
-use crate::engine::disk::content::WRITEBACK_DELAY;
+use super::content::WRITEBACK_DELAY;
 
 /// The maximum number of changes in the journal. Beyond this, the oldest changes are committed.
 const JOURNAL_CAPACITY: usize = 1024;
@@ -82,22 +82,13 @@ pub(crate) struct DirJournal {
     /// The uncommitted changes, oldest first.
     changes: VecDeque<DirChange>,
     /// The directory that holds hard links to removed files.
-    store_dir: PathBuf,
+    pub(super) store_dir: PathBuf,
     last_link_number: u64,
     /// The number of hard links in `store_dir` for each inode. These links must be hidden from programs.
     hidden_links: BTreeMap<u64, u64>,
 }
 
 impl DirJournal {
-    pub(super) fn is_store_dir_unset(&self) -> bool {
-        self.store_dir.as_os_str().is_empty()
-    }
-
-    pub(super) fn create_store_dir(&mut self, store_dir: PathBuf) -> io::Result<()> {
-        self.store_dir = store_dir;
-        fs::create_dir_all(&self.store_dir)
-    }
-
     /// Returns the number of hard links to this inode that belong to the engine.
     pub(crate) fn hidden_link_count(&self, inode: u64) -> u64 {
         self.hidden_links.get(&inode).copied().unwrap_or_default()
@@ -121,18 +112,14 @@ impl DirJournal {
 
     /// Discards a saved entry, because its removal has become durable or did not happen.
     pub(super) fn discard_saved_entry(&mut self, saved_entry: Option<&SavedEntry>) {
-        if let Some(&SavedEntry::File { link_number: number, inode }) = saved_entry {
+        if let Some(&SavedEntry::File { link_number, inode }) = saved_entry {
             // This fails only if the engine's caller has emptied the cluster's directory.
-            let _ = fs::remove_file(self.store_path(number));
-            self.decrement_hidden_links(inode);
-        }
-    }
-
-    fn decrement_hidden_links(&mut self, inode: u64) {
-        if let Some(count) = self.hidden_links.get_mut(&inode) {
-            *count -= 1;
-            if *count == 0 {
-                self.hidden_links.remove(&inode);
+            let _ = fs::remove_file(self.store_path(link_number));
+            if let Some(count) = self.hidden_links.get_mut(&inode) {
+                *count -= 1;
+                if *count == 0 {
+                    self.hidden_links.remove(&inode);
+                }
             }
         }
     }
@@ -232,7 +219,7 @@ impl DirJournal {
         match change.kind.saved_entry() {
             // A file that was synced under this name keeps the name.
             _ if changed_path.symlink_metadata().is_ok() => {}
-            Some(SavedEntry::File { link_number: number, .. }) => fs::rename(self.store_path(*number), &changed_path)?,
+            Some(SavedEntry::File { link_number, .. }) => fs::rename(self.store_path(*link_number), &changed_path)?,
             Some(SavedEntry::Directory { inode, mode }) => {
                 fs::create_dir(&changed_path)?;
                 fs::set_permissions(&changed_path, Permissions::from_mode(*mode))?;
@@ -251,7 +238,7 @@ impl DirChange {
 }
 
 impl ChangeKind {
-    pub(super) fn saved_entry(&self) -> Option<&SavedEntry> {
+    fn saved_entry(&self) -> Option<&SavedEntry> {
         match self {
             ChangeKind::Removed(saved) => Some(saved),
             ChangeKind::Renamed { replaced, .. } => replaced.as_ref(),

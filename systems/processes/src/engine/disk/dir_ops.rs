@@ -9,14 +9,11 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
+use super::content::DurableContent;
+use super::dir_journal::{ChangeKind, DirChange, EntryName, SavedEntry};
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::disk::content::DurableContent;
-use crate::engine::disk::dir_journal::{ChangeKind, DirChange, EntryName, SavedEntry};
-use crate::engine::node::Node;
 use crate::engine::paths::TranslatedCall;
-use crate::engine::tasks::ExitAction;
+use crate::engine::{Action, Call, CallResult, Engine, Node};
 
 /// The directory entry that a call operates on, with a path that the engine can use.
 #[derive(Debug)]
@@ -41,7 +38,7 @@ pub(crate) enum PendingDirOp {
 
 impl Engine {
     /// Handles the calls that create, remove or rename directory entries.
-    pub(crate) fn handle_dir_op(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_dir_op(&mut self, call: &Call) -> CallResult {
         if creates_device(call) {
             return Err(Errno::EPERM.into());
         }
@@ -57,11 +54,10 @@ impl Engine {
             return Err(Errno::ENOSPC.into());
         }
         self.node(call).disk.pending_dir_op = pending_op;
-        let on_exit = ExitAction::Callback(|engine, call, result| {
+        Ok(Action::with_callback(registers, |engine, call, result| {
             engine.finish_dir_op(call, result);
             Ok(result)
-        });
-        Ok(Action::PassToKernelThen(registers, on_exit))
+        }))
     }
 
     /// Returns the operation that the call performs if it succeeds, or `None` if it cannot succeed or needs no
@@ -70,7 +66,7 @@ impl Engine {
         &mut self,
         call: &Call,
         [first_path, second_path]: [Option<PathBuf>; 2],
-    ) -> Result<Option<PendingDirOp>, CallError> {
+    ) -> CallResult<Option<PendingDirOp>> {
         let mut locate = |path: Option<PathBuf>| self.locate_entry(call, &path?);
         match call.number {
             S::link | S::linkat => Ok(locate(second_path).map(PendingDirOp::Create)),
@@ -83,8 +79,8 @@ impl Engine {
             S::unlink | S::rmdir | S::unlinkat => {
                 let Some(location) = locate(first_path) else { return Ok(None) };
                 let Ok(metadata) = location.path.symlink_metadata() else { return Ok(None) };
-                let saved_entry = self.save_for_rollback(call, &location, false)?;
-                Ok(Some(PendingDirOp::Remove { location, saved: saved_entry, inode: metadata.ino() }))
+                let saved = self.save_for_rollback(call, &location, false)?;
+                Ok(Some(PendingDirOp::Remove { location, saved, inode: metadata.ino() }))
             }
             _ => Ok(locate(first_path).map(PendingDirOp::Create)),
         }
@@ -96,17 +92,18 @@ impl Engine {
         call: &Call,
         location: &EntryLocation,
         is_replaced: bool,
-    ) -> Result<Option<SavedEntry>, CallError> {
+    ) -> CallResult<Option<SavedEntry>> {
         let disk = &mut self.node(call).disk;
         let Ok(metadata) = location.path.symlink_metadata() else { return Ok(None) };
         let is_watched = disk.watched_inodes.contains(&metadata.ino());
         if location.volume.is_none() || is_watched || !is_replaced && disk.journal.was_never_persisted(metadata.ino()) {
             return Ok(None);
         }
-        if disk.journal.is_store_dir_unset() {
-            let store_dir = self.node(call).system_dir().join("removed");
-            let result = self.node(call).disk.journal.create_store_dir(store_dir);
-            result.map_err(Error::system("creating the directory for deleted files"))?;
+        if disk.journal.store_dir.as_os_str().is_empty() {
+            let node = self.node(call);
+            node.disk.journal.store_dir = node.system_dir().join("removed");
+            fs::create_dir_all(&node.disk.journal.store_dir)
+                .map_err(Error::system("creating the directory for deleted files"))?;
         }
         let disk = &mut self.node(call).disk;
         let saved_entry =
@@ -117,8 +114,7 @@ impl Engine {
     /// Returns the directory entry at a real path, or `None` if its directory does not exist.
     fn locate_entry(&mut self, call: &Call, path: &Path) -> Option<EntryLocation> {
         let (parent, name) = (path.parent()?, path.file_name()?);
-        let open_result = OpenOptions::new().read(true).custom_flags(libc::O_PATH | libc::O_DIRECTORY).open(parent);
-        let dir = open_result.ok()?;
+        let dir = OpenOptions::new().read(true).custom_flags(libc::O_PATH | libc::O_DIRECTORY).open(parent).ok()?;
         let inode = dir.metadata().ok()?.ino();
         let proc_path = PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()));
         let (node, real_path) = (self.node(call), fs::read_link(&proc_path).ok());
@@ -147,16 +143,16 @@ impl Engine {
             }
             return;
         }
-        let (location, change_kind, inode) = match pending_op {
+        let (location, kind, inode) = match pending_op {
             PendingDirOp::Create(location) => {
                 let Ok(metadata) = location.path.symlink_metadata() else { return };
                 node.disk.fifos.any_created |= metadata.file_type().is_fifo();
                 // A hard link does not create a new file.
                 let is_new = !matches!(call.number, S::link | S::linkat);
                 if is_new {
-                    node.disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+                    node.disk.inodes.record_created(&metadata, wall_time);
                     if location.is_shared {
-                        node.disk.inodes.record_created_in_volume(metadata.dev(), metadata.ino(), wall_time);
+                        node.disk.inodes.record_created_in_volume(&metadata, wall_time);
                     }
                     node.disk.files.insert(metadata.ino(), DurableContent::with_durable_length(0));
                 } else {
@@ -186,7 +182,7 @@ impl Engine {
         if let Some(volume) = location.volume {
             node.disk.journal.add(DirChange {
                 entry: location.entry_name,
-                kind: change_kind,
+                kind,
                 inode,
                 volume,
                 time: now,

@@ -5,13 +5,11 @@ use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::disk::syncs::ON_DISK_MOUNT_KINDS;
+use super::syncs::ON_DISK_MOUNT_KINDS;
 use crate::engine::ipc::Ipc;
-use crate::engine::node::Node;
 use crate::engine::vfs::MountKind;
-use crate::program::NodeId;
+use crate::engine::{Engine, Node};
+use crate::{Error, NodeId};
 
 impl Engine {
     /// Simulates a power loss on a node, without notifying its peers. Returns the number of bytes lost.
@@ -27,16 +25,18 @@ impl Engine {
         node.clock.reboot(&mut node.rng);
         node.ipc = Ipc::default();
         let volumes = node.volumes();
-        let journal_rollback_result = node.disk.journal.roll_back(&volumes, torn_permille, now);
-        let mut lost_bytes =
-            journal_rollback_result.map_err(Error::system("rolling back unsynced directory changes"))?;
+        let mut lost_bytes = node
+            .disk
+            .journal
+            .roll_back(&volumes, torn_permille, now)
+            .map_err(Error::system("rolling back unsynced directory changes"))?;
         let mut files = std::mem::take(&mut node.disk.files);
         for (path, metadata) in node.list_files()? {
             if let Some(content) = files.remove(&metadata.ino()) {
-                let rollback_result = with_write_access(&path, &metadata, || {
+                lost_bytes += with_write_access(&path, &metadata, || {
                     content.roll_back(&path, metadata.len(), torn_permille, now)
-                });
-                lost_bytes += rollback_result.map_err(Error::system("truncating a file"))?;
+                })
+                .map_err(Error::system("truncating a file"))?;
             }
         }
         node.clear_memory_mounts()?;
@@ -99,10 +99,9 @@ impl Node {
 pub(super) fn clear_dir(dir: &Path, keep_inode: Option<u64>) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        if keep_inode == Some(entry.metadata()?.ino()) {
-            continue;
+        if keep_inode != Some(entry.metadata()?.ino()) {
+            remove_recursively(&entry)?;
         }
-        if entry.file_type()?.is_dir() { fs::remove_dir_all(entry.path())? } else { fs::remove_file(entry.path())? }
     }
     Ok(())
 }
@@ -137,4 +136,9 @@ fn list_files_recursively(dir: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
         }
     }
     Ok(files)
+}
+
+/// Removes a file, or a directory with its contents.
+pub(super) fn remove_recursively(entry: &fs::DirEntry) -> io::Result<()> {
+    if entry.file_type()?.is_dir() { fs::remove_dir_all(entry.path()) } else { fs::remove_file(entry.path()) }
 }

@@ -7,14 +7,11 @@ use std::io;
 use std::ops::Range;
 
 use nix::errno::Errno;
-use nix::libc;
 use nix::unistd::{Whence, lseek};
 
+use super::content::{PAGE_BYTES, page_range, read_at};
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::DescriptorKind;
-use crate::engine::disk::content::{DurableContent, PAGE_BYTES, page_range, read_at};
+use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine};
 
 /// The maximum size of a snapshot. For a larger file, changes made through a mapping always survive a power loss.
 const MAX_SNAPSHOT_BYTES: u64 = 256 << 20;
@@ -87,19 +84,14 @@ fn data_ranges(file: &File, end: u64) -> io::Result<Vec<Range<u64>>> {
 
 impl Engine {
     /// Handles an `mmap` that lets the program modify a file, by taking a snapshot of the file.
-    pub(crate) fn handle_mmap(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_mmap(&mut self, call: &Call) -> CallResult {
         let fd = call.int_arg(4);
         let descriptor = self.descriptor(call, fd)?;
         let path = call.fd_path(fd);
         if descriptor.kind != DescriptorKind::File || descriptor.inode == self.node(call).log_inode {
             return Ok(Action::PassToKernel);
         }
-        let content = self
-            .node(call)
-            .disk
-            .files
-            .entry(descriptor.inode)
-            .or_insert_with(|| DurableContent::with_durable_length(u64::MAX));
+        let content = self.node(call).disk.track(descriptor.inode, u64::MAX);
         if content.snapshot.is_none() {
             let snapshot = File::open(path).and_then(|file| Snapshot::from_file(&file));
             content.snapshot = snapshot.map_err(Error::system("reading a memory-mapped file"))?;
@@ -109,7 +101,7 @@ impl Engine {
 
     /// Implements `msync` by marking the mapped file ranges as durable, or by recording a failed sync if `should_fail`
     /// is set.
-    pub(super) fn sync_mappings(&mut self, call: &Call, should_fail: bool) -> Result<(), CallError> {
+    pub(super) fn sync_mappings(&mut self, call: &Call, should_fail: bool) -> CallResult<()> {
         let [start, length, ..] = call.args;
         let maps = fs::read_to_string(format!("/proc/{}/maps", call.tid)).unwrap_or_default();
         for (mapping, offset, inode, path) in maps.lines().filter_map(parse_shared_mapping) {
@@ -142,9 +134,4 @@ pub(crate) fn parse_shared_mapping(line: &str) -> Option<(Range<u64>, u64, u64, 
     let parse_hex = |text| u64::from_str_radix(text, 16).ok();
     let inode = inode.parse().ok().filter(|&inode| inode != 0 && perms.ends_with('s'))?;
     Some((parse_hex(start)?..parse_hex(end)?, parse_hex(offset)?, inode, path))
-}
-
-/// Returns whether an `msync` call has `MS_SYNC`, which waits for the data to reach the disk.
-pub(super) fn is_synchronous(call: &Call) -> bool {
-    call.int_arg(2) & libc::MS_SYNC != 0
 }

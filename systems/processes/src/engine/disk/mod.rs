@@ -32,29 +32,28 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::disk::content::DurableContent;
-use crate::engine::disk::dir_journal::DirJournal;
-use crate::engine::disk::dir_ops::PendingDirOp;
+use self::content::DurableContent;
+use self::dir_journal::DirJournal;
+use self::dir_ops::PendingDirOp;
 use crate::engine::files::fifos::Fifos;
 use crate::engine::files::inodes::Inodes;
-use crate::engine::files::inotify::RenameCookies;
+use crate::engine::files::inotify::{RenameCookies, Watchers};
 use crate::engine::files::locks::LockWait;
-use crate::engine::tasks::{ThreadId, Wait};
-use crate::program::{DiskFault, DiskUse, NodeId};
+use crate::engine::files::open_files::PendingMove;
+use crate::engine::{Engine, ThreadId, Wait};
+use crate::{DiskFault, DiskUse, Error, NodeId};
 
 #[derive(Debug, Default)]
 pub(crate) struct Disk {
-    fault: DiskFault,
+    pub(crate) fault: DiskFault,
     /// The durable state of each modified file, by inode. All other files are fully durable.
     files: BTreeMap<u64, DurableContent>,
     pub(crate) journal: DirJournal,
     /// The inodes that programs watch for changes. The engine must not keep a hidden link to these files, so that
     /// deleting one really removes its last link.
     pub(crate) watched_inodes: BTreeSet<u64>,
-    pub(crate) watchers: crate::engine::files::inotify::Watchers,
-    pub(crate) pending_moves: Vec<crate::engine::files::open_files::PendingMove>,
+    pub(crate) watchers: Watchers,
+    pub(crate) pending_moves: Vec<PendingMove>,
     stalls: Option<stalls::Stalls>,
     /// The directory operation that a thread is currently executing.
     pending_dir_op: Option<PendingDirOp>,
@@ -76,16 +75,15 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    pub(crate) fn is_full(&self) -> bool {
-        self.fault.full
+    /// Returns the state of a file. If the file was not tracked yet, its first `durable_length` bytes are durable.
+    fn track(&mut self, inode: u64, durable_length: u64) -> &mut DurableContent {
+        self.files.entry(inode).or_insert_with(|| DurableContent::with_durable_length(durable_length))
     }
 
     /// Saves the data that is about to be removed by resizing the file at `path` to `length`.
     pub(crate) fn before_resize(&mut self, path: &Path, length: u64, now: Duration) -> Result<(), Error> {
         let Some(metadata) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
-        let content =
-            self.files.entry(metadata.ino()).or_insert_with(|| DurableContent::with_durable_length(metadata.len()));
-        content
+        self.track(metadata.ino(), metadata.len())
             .before_resize(path, metadata.len(), length, now)
             .map_err(Error::system("reading a file before truncation"))
     }
@@ -97,14 +95,14 @@ impl Disk {
     }
 
     /// Records the creation of a file whose content is durable from the start.
-    pub(crate) fn record_durable_file(&mut self, device: u64, inode: u64, wall_time: Duration) {
-        self.inodes.record_created(device, inode, wall_time);
-        self.files.remove(&inode);
+    pub(crate) fn record_durable_file(&mut self, metadata: &Metadata, wall_time: Duration) {
+        self.inodes.record_created(metadata, wall_time);
+        self.files.remove(&metadata.ino());
     }
 
     /// Records the creation of an unnamed file.
     pub(crate) fn record_unnamed_file(&mut self, metadata: &Metadata, wall_time: Duration) {
-        self.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+        self.inodes.record_created(metadata, wall_time);
         self.files.insert(metadata.ino(), DurableContent::with_durable_length(0));
     }
 }

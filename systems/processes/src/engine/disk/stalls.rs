@@ -6,12 +6,9 @@ use nix::libc;
 use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call};
-use crate::engine::descriptors::DescriptorKind;
+use crate::NodeId;
 use crate::engine::paths::open_flags;
-use crate::engine::tasks::Wait;
-use crate::program::NodeId;
+use crate::engine::{Action, Call, DescriptorKind, Engine, Wait};
 
 /// The length of a stall. Two operations that are less far apart count as parts of one update.
 const STALL_TIME: Duration = Duration::from_millis(20);
@@ -60,7 +57,7 @@ impl Engine {
                 Some(Operation::Removal)
             }
             S::write | S::writev | S::pwrite64 | S::pwritev | S::pwritev2 | S::sendfile => {
-                let (descriptor, node) = (self.descriptor(call, call.int_arg(0)).ok()?, self.node(call));
+                let (descriptor, node) = (self.descriptor(call, call.fd()).ok()?, self.node(call));
                 let is_output = descriptor.inode == node.log_inode || Some(descriptor.inode) == node.captured_inode;
                 (descriptor.kind == DescriptorKind::File && !is_output).then_some(Operation::Write)
             }

@@ -11,15 +11,11 @@ use nix::sys::stat::fstat;
 use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::disk::content::DurableContent;
-use crate::engine::disk::mmap;
-use crate::engine::node::Node;
-use crate::engine::tasks::Wait;
+use super::content::DurableContent;
+use crate::engine::random::node_rng;
 use crate::engine::vfs::{MountKind, SYSTEM_DIR};
-use crate::program::{DiskFault, NodeId};
+use crate::engine::{Action, Call, CallResult, Engine, Node, Wait};
+use crate::{DiskFault, Error, NodeId};
 
 /// The RNG stream that decides whether a sync also persists a directory entry. No program uses this stream number.
 const DISK_RNG_STREAM: u64 = u64::MAX - 1;
@@ -38,11 +34,11 @@ impl Engine {
         Some(Action::Wait(Wait::Disk, Some(self.deadline_after(call, latency))))
     }
 
-    pub(crate) fn handle_sync(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_sync(&mut self, call: &Call) -> CallResult {
         if call.number == S::msync && !call.args[0].is_multiple_of(4096) {
             return Err(Errno::EINVAL.into());
         }
-        if call.number == S::msync && !mmap::is_synchronous(call) {
+        if call.number == S::msync && call.int_arg(2) & libc::MS_SYNC == 0 {
             return Ok(Action::Return(0));
         }
         if let Some(wait_action) = self.wait_for_disk(call) {
@@ -56,7 +52,7 @@ impl Engine {
             S::msync if sync_lies => {}
             S::msync => self.sync_mappings(call, sync_fails)?,
             _ => {
-                let fd_copy = self.copy_descriptor(call, call.int_arg(0))?;
+                let fd_copy = self.copy_descriptor(call, call.fd())?;
                 self.sync_file(call, &fd_copy)?;
             }
         }
@@ -66,13 +62,13 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    fn sync_file(&mut self, call: &Call, fd_copy: &OwnedFd) -> Result<(), CallError> {
+    fn sync_file(&mut self, call: &Call, fd_copy: &OwnedFd) -> CallResult<()> {
         let file_stat = fstat(fd_copy)?;
         let file_type = file_stat.st_mode & libc::S_IFMT;
         if ![libc::S_IFREG, libc::S_IFDIR, libc::S_IFBLK].contains(&file_type) {
             return Err(Errno::EINVAL.into());
         }
-        let path = call.fd_path(call.int_arg(0));
+        let path = call.fd_path(call.fd());
         let (seed, node_index) = (self.seed, call.node.0);
         let node = self.node(call);
         let DiskFault { sync_fails, sync_lies, .. } = node.disk.fault;
@@ -105,9 +101,7 @@ impl Engine {
         if entry_changes.peek().is_some() {
             disk.rng_draw_count += 1;
             let persists_entry =
-                crate::engine::random::node_rng(seed ^ disk.rng_draw_count, node_index, DISK_RNG_STREAM)
-                    .next_u32()
-                    .is_multiple_of(2);
+                node_rng(seed ^ disk.rng_draw_count, node_index, DISK_RNG_STREAM).next_u32().is_multiple_of(2);
             entry_changes.for_each(|change| change.is_synced = persists_entry);
         }
         Ok(())

@@ -10,28 +10,23 @@ use nix::libc;
 use nix::sys::stat::fstat;
 use syscalls::Sysno as S;
 
+use super::content::{DurableContent, PAGE_BYTES};
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{FdInfo, query_fd_info};
-use crate::engine::disk::content::{DurableContent, PAGE_BYTES};
-use crate::engine::transfer::read_iovecs;
+use crate::engine::transfer::write_buffers;
+use crate::engine::{Action, Call, CallResult, Engine};
 
 impl Engine {
     /// Handles a write to a regular file.
-    pub(crate) fn handle_file_write(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
-        let [fd, address, count, offset, ..] = call.args;
+    pub(crate) fn handle_file_write(&mut self, call: &Call, inode: u64) -> CallResult {
+        let [fd, _, _, offset, ..] = call.args;
         let is_single_buffer = matches!(call.number, S::write | S::pwrite64);
-        let count = if is_single_buffer {
-            count
-        } else {
-            read_iovecs(call.memory(), address, count)?.iter().fold(0, |sum, part| part.1.saturating_add(sum))
-        };
+        let count = write_buffers(call)?.iter().fold(0, |sum, part| part.1.saturating_add(sum));
         let rwf_flags = if call.number == S::pwritev2 { call.int_arg(5) } else { 0 };
         let has_offset = !matches!(call.number, S::write | S::writev) && offset != u64::MAX;
         let prepared_write =
             self.prepare_write(call, fd as i32, inode, has_offset.then_some(offset), count, rwf_flags)?;
-        let Some(PreparedWrite { byte_range: bytes, is_synchronous: is_synced }) = prepared_write else {
+        let Some(PreparedWrite { byte_range: bytes, is_synchronous }) = prepared_write else {
             return Ok(Action::PassToKernel);
         };
         if bytes.end - bytes.start < count && !is_single_buffer {
@@ -39,7 +34,7 @@ impl Engine {
             self.node(call).disk.refused_writes += 1;
             return Err(Errno::ENOSPC.into());
         }
-        if is_synced {
+        if is_synchronous {
             if let Some(wait_action) = self.wait_for_disk(call) {
                 return Ok(wait_action);
             }
@@ -62,7 +57,7 @@ impl Engine {
         offset: Option<u64>,
         count: u64,
         rwf_flags: i32,
-    ) -> Result<Option<PreparedWrite>, CallError> {
+    ) -> CallResult<Option<PreparedWrite>> {
         self.count_written_by_call(call, count)?;
         if self.node(call).log_inode == inode {
             self.count_log_bytes(call, count)?;
@@ -81,7 +76,7 @@ impl Engine {
         let (now, wall_time) = (self.time.now(), self.wall_time(call));
         let is_full = self.is_on_full_disk(call, &path);
         let disk = &mut self.node(call).disk;
-        let content = disk.files.entry(inode).or_insert_with(|| DurableContent::with_durable_length(size));
+        let content = disk.track(inode, size);
         if is_full {
             byte_range.end = byte_range.end.min(writable_limit(size, content));
             if byte_range.is_empty() && count > 0 {
@@ -104,7 +99,7 @@ impl Engine {
     }
 
     /// Handles `fallocate`. Allocated space counts as written.
-    pub(crate) fn handle_fallocate(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_fallocate(&mut self, call: &Call) -> CallResult {
         let [fd, _, start, length, ..] = call.args;
         let inode = self.descriptor(call, fd as i32)?.inode;
         // Only mode 0 and `FALLOC_FL_KEEP_SIZE` are treated as allocating space. The other modes free it.
@@ -113,7 +108,7 @@ impl Engine {
         let size = fs::metadata(&path).map_err(|_| Errno::EBADF)?.len();
         let (now, is_full) = (self.time.now(), self.is_on_full_disk(call, &path));
         let disk = &mut self.node(call).disk;
-        let content = disk.files.entry(inode).or_insert_with(|| DurableContent::with_durable_length(size));
+        let content = disk.track(inode, size);
         let end = start.saturating_add(length);
         if !is_allocation {
             return Ok(Action::PassToKernel);
@@ -144,7 +139,7 @@ pub(crate) struct PreparedWrite {
 }
 
 /// Finishes a synchronous write by marking the written range as durable, subject to disk faults.
-fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     let disk = &mut engine.node(call).disk;
     let Some((inode, byte_range)) = disk.pending_sync_write.take() else { return Ok(result) };
     if result <= 0 {
@@ -153,16 +148,17 @@ fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> Result<i6
     disk.sync_count += 1;
     let fault = disk.fault;
     let written_range = byte_range.start..byte_range.start + result as u64;
-    let path = call.fd_path(call.int_arg(0));
-    let file = File::open(path).map_err(Error::system("syncing a file"))?;
-    let size = file.metadata().map_err(Error::system("syncing a file"))?.len();
+    let path = call.fd_path(call.fd());
+    let map_error = || Error::system("syncing a file");
+    let file = File::open(path).map_err(map_error())?;
+    let size = file.metadata().map_err(map_error())?.len();
     let Some(content) = disk.files.get_mut(&inode) else { return Ok(result) };
     if fault.sync_fails {
-        content.mark_sync_failed(&file, size).map_err(Error::system("syncing a file"))?;
+        content.mark_sync_failed(&file, size).map_err(map_error())?;
         return Err(Errno::EIO.into());
     }
     if !fault.sync_lies {
-        content.mark_range_synced(&file, &written_range).map_err(Error::system("syncing a file"))?;
+        content.mark_range_synced(&file, &written_range).map_err(map_error())?;
     }
     Ok(result)
 }

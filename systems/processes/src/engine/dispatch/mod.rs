@@ -11,11 +11,10 @@ mod sockets;
 
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::{Call, CallResult, Engine};
 
 /// A function that emulates a system call or decides to pass it to the kernel.
-pub(crate) type Handler = fn(&mut Engine, &Call) -> Result<Action, CallError>;
+pub(crate) type Handler = fn(&mut Engine, &Call) -> CallResult;
 
 /// The system calls that go directly to the kernel without stopping the program. These calls never block and are
 /// deterministic.

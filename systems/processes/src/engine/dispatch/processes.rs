@@ -1,10 +1,10 @@
 //! Routing tables for system calls that concern processes and threads: memory, time, signals and IDs.
 
+use nix::errno::Errno;
 use syscalls::Sysno::{self as S, *};
 
 use super::Handler;
 use crate::engine::Engine;
-use crate::engine::calls::{fail_with_enosys, fail_with_eperm};
 use crate::engine::identity::{handle_credentials, handle_prctl};
 
 #[rustfmt::skip]
@@ -39,14 +39,16 @@ pub(super) const HANDLERS: &[(Handler, &[S])] = &[
         rt_sigtimedwait, signalfd, signalfd4]),
     (Engine::handle_misc_syscall, &[getrandom, getcpu, sysinfo, exit, exit_group, io_uring_setup, rseq, userfaultfd, perf_event_open, bpf,
         landlock_create_ruleset, fanotify_init, io_setup]),
-    (fail_with_eperm, &[syslog, vhangup, pivot_root, chroot, acct, mount, umount2, swapon, swapoff, reboot, sethostname, setdomainname, iopl,
-        ioperm, init_module, finit_module, delete_module, quotactl, quotactl_fd, kexec_load, kexec_file_load, unshare, setns,
-        clock_adjtime, process_vm_readv, process_vm_writev, kcmp, pidfd_getfd, process_mrelease, open_by_handle_at, fanotify_mark,
-        open_tree, move_mount, fsopen, fsconfig, fsmount, fspick, mount_setattr]),
+    // These calls are privileged, or access other processes.
+    (|_, _| Err(Errno::EPERM.into()), &[syslog, vhangup, pivot_root, chroot, acct, mount, umount2, swapon, swapoff, reboot, sethostname,
+        setdomainname, iopl, ioperm, init_module, finit_module, delete_module, quotactl, quotactl_fd, kexec_load, kexec_file_load,
+        unshare, setns, clock_adjtime, process_vm_readv, process_vm_writev, kcmp, pidfd_getfd, process_mrelease, open_by_handle_at,
+        fanotify_mark, open_tree, move_mount, fsopen, fsconfig, fsmount, fspick, mount_setattr]),
     (Engine::handle_semaphore_call, &[semget, semop, semctl, semtimedop]),
     (Engine::handle_message_queue_call, &[msgget, msgsnd, msgrcv, msgctl]),
     (Engine::handle_shared_memory_call, &[shmget, shmat, shmdt, shmctl]),
-    (fail_with_enosys, &[mq_open, mq_unlink, mq_timedsend, mq_timedreceive,
+    // These calls are optional in kernel builds.
+    (|_, _| Err(Errno::ENOSYS.into()), &[mq_open, mq_unlink, mq_timedsend, mq_timedreceive,
         mq_notify, mq_getsetattr, add_key, request_key, keyctl, ustat, sysfs, modify_ldt, remap_file_pages, migrate_pages, move_pages,
         name_to_handle_at, io_destroy, io_getevents, io_submit, io_cancel, io_pgetevents, io_uring_enter, io_uring_register, execveat,
         landlock_add_rule, landlock_restrict_self, memfd_secret, set_mempolicy_home_node]),

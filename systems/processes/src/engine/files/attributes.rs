@@ -9,31 +9,28 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::ExitAction;
+use crate::engine::{Action, Call, CallResult, Engine, arch};
 
 impl Engine {
-    pub(super) fn handle_attribute_change(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_attribute_change(&mut self, call: &Call) -> CallResult {
         if matches!(call.number, S::fchmod | S::fchown) {
-            self.reopen_as_private_copy(call, call.int_arg(0))?;
+            self.reopen_as_private_copy(call, call.fd())?;
         }
         let mut registers = self.translated_registers(call)?;
         if matches!(call.number, S::chown | S::lchown | S::fchown | S::fchownat) && !self.is_legacy() {
             // A node's only user owns all files. Its ID means nothing on the host, so the real owner stays the same.
-            let (_, args) = crate::engine::arch::decode_syscall(&registers);
             let owner_index = if call.number == S::fchownat { 2 } else { 1 };
-            registers = Call { args, ..*call }.with_args(|args| args[owner_index..][..2].fill(u32::MAX.into()));
+            registers = arch::with_args(&registers, |args| args[owner_index..][..2].fill(u32::MAX.into()));
         }
         if matches!(call.number, S::truncate | S::ftruncate) {
             let (path, now) = (self.real_path_of(call)?, self.time.now());
             self.node(call).disk.before_resize(&path, call.args[1], now)?;
         }
-        Ok(Action::PassToKernelThen(registers, ExitAction::Callback(finish_attribute_change)))
+        Ok(Action::with_callback(registers, finish_attribute_change))
     }
 }
 
-fn finish_attribute_change(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_attribute_change(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result != 0 {
         return Ok(result);
     }

@@ -7,11 +7,9 @@ use nix::libc;
 use nix::poll::PollFlags;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, DescriptorKind, query_fd_info};
+use crate::engine::descriptors::query_fd_info;
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ExitAction, Wait};
+use crate::engine::{Action, Call, CallResult, Descriptor, DescriptorKind, Engine, ExitAction, Wait};
 
 /// The arguments of a copy call. Each offset is passed as an address, and 0 means that the descriptor's own file offset
 /// is used.
@@ -24,7 +22,7 @@ struct CopyArgs {
 }
 
 impl Engine {
-    pub(crate) fn handle_copy(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_copy(&mut self, call: &Call) -> CallResult {
         let [arg0, arg1, arg2, arg3, arg4, _] = call.args;
         let copy_args = match call.number {
             S::sendfile => CopyArgs { fd_in: arg1 as i32, off_in: arg2, fd_out: arg0 as i32, off_out: 0, len: arg3 },
@@ -64,23 +62,23 @@ impl Engine {
                 self.prepare_write(&call, copy_args.fd_out, target.inode, offset, max_bytes, 0)?;
                 Ok(Action::PassToKernel)
             }
-            DescriptorKind::StdoutPipe => self.write_when_ready_to(&call, copy_args.fd_out),
+            DescriptorKind::StdoutPipe => self.write_when_ready(&call, copy_args.fd_out),
             _ if target.nonblocking => Ok(Action::PassToKernel),
-            _ => self.write_when_ready_to(&call, copy_args.fd_out),
+            _ => self.write_when_ready(&call, copy_args.fd_out),
         }
     }
 }
 
 impl Engine {
     /// Handles `vmsplice` as `writev` or `readv`. A program cannot tell whether the pages were moved or copied.
-    pub(crate) fn handle_vmsplice(&mut self, call: &Call) -> Result<Action, CallError> {
-        if !matches!(self.descriptor(call, call.int_arg(0))?.kind, DescriptorKind::Pipe | DescriptorKind::StdoutPipe) {
+    pub(crate) fn handle_vmsplice(&mut self, call: &Call) -> CallResult {
+        if !matches!(self.descriptor(call, call.fd())?.kind, DescriptorKind::Pipe | DescriptorKind::StdoutPipe) {
             return Err(Errno::EBADF.into());
         }
-        let is_write = query_fd_info(call, call.int_arg(0), None)?.flags & libc::O_ACCMODE == libc::O_WRONLY;
+        let is_write = query_fd_info(call, call.fd(), None)?.flags & libc::O_ACCMODE == libc::O_WRONLY;
         let (number, events) = if is_write { (S::writev, PollFlags::POLLOUT) } else { (S::readv, PollFlags::POLLIN) };
         if call.args[3] & u64::from(libc::SPLICE_F_NONBLOCK) != 0
-            && !is_ready(&[self.watch_fd(call, call.int_arg(0), events)?])
+            && !is_ready(&[self.watch_fd(call, call.fd(), events)?])
         {
             return Err(Errno::EAGAIN.into());
         }
@@ -93,7 +91,7 @@ impl Engine {
 }
 
 /// Returns an upper bound on the number of bytes that the source can supply.
-fn max_available_bytes(call: &Call, copy_args: &CopyArgs, source: &Descriptor) -> Result<u64, CallError> {
+fn max_available_bytes(call: &Call, copy_args: &CopyArgs, source: &Descriptor) -> CallResult<u64> {
     if source.kind != DescriptorKind::File {
         // This is the largest capacity that a pipe can be given.
         return Ok(1 << 20);

@@ -5,9 +5,8 @@ use std::os::unix::fs::FileTypeExt;
 
 use nix::errno::Errno;
 
-use crate::engine::Engine;
-use crate::engine::calls::Call;
 use crate::engine::vfs::{MountKind, ResolvedPath};
+use crate::engine::{Call, Engine};
 
 /// The devices through which a program cannot affect the host.
 pub(crate) const HARMLESS_DEVICES: [&str; 6] =

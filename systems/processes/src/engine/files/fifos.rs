@@ -8,11 +8,8 @@ use std::path::{Path, PathBuf};
 
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
-use crate::engine::calls::{Action, Call};
-use crate::engine::tasks::{ExitAction, ThreadId, Wait};
-use crate::program::NodeId;
+use crate::NodeId;
+use crate::engine::{Action, Call, Engine, Registers, ThreadId, Wait};
 
 /// The state of in-progress FIFO opens on a node.
 #[derive(Debug, Default)]
@@ -54,11 +51,10 @@ impl Engine {
         if let Ok(both_ends) = open_nonblocking(&pending_open.path, true, true) {
             fifos.held_writers.insert(inode, both_ends);
         }
-        let on_exit = ExitAction::Callback(|engine, call, result| {
+        Some(Action::with_callback(registers, |engine, call, result| {
             engine.finish_fifo_open(call, result as i32);
             Ok(result)
-        });
-        Some(Action::PassToKernelThen(registers, on_exit))
+        }))
     }
 
     /// Finishes the `open` of a FIFO. If no program has the write end open yet, the engine holds it until one does.
@@ -86,11 +82,10 @@ impl Engine {
 
     /// Returns whether a process on the node has this FIFO open for writing.
     fn has_fifo_writer(&self, node: NodeId, inode: u64) -> bool {
-        let processes = self.tasks.node_processes(node);
-        processes.into_iter().any(|process| {
+        self.tasks.node_processes(node).any(|process| {
             // Ignore errors, because the process may be exiting.
-            let open_fds = fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten();
-            open_fds.into_iter().any(|descriptor| {
+            let mut open_fds = fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten();
+            open_fds.any(|descriptor| {
                 let is_same_fifo = fs::metadata(descriptor.path()).is_ok_and(|metadata| metadata.ino() == inode);
                 // The permissions of a `/proc` descriptor link reflect the mode that it was opened with.
                 is_same_fifo && descriptor.metadata().is_ok_and(|link| link.mode() & 0o200 != 0)
@@ -101,7 +96,7 @@ impl Engine {
 
 /// Returns whether the thread's pending FIFO `open` can proceed.
 fn can_open_fifo(engine: &Engine, thread: ThreadId) -> bool {
-    let node = engine.tasks.threads[&thread].node;
+    let node = engine.tasks[thread].node;
     let pending_open = engine.nodes[node.0].disk.fifos.pending_opens.get(&thread);
     pending_open.is_none_or(|pending_open| engine.has_other_end(node, pending_open))
 }

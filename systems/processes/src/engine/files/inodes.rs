@@ -2,6 +2,8 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -70,7 +72,8 @@ impl Inodes {
     }
 
     /// Records a new file. Its real inode may be reused from a deleted file, so any old state is cleared.
-    pub(crate) fn record_created(&mut self, device: u64, inode: u64, now: Duration) {
+    pub(crate) fn record_created(&mut self, metadata: &Metadata, now: Duration) {
+        let (device, inode) = (metadata.dev(), metadata.ino());
         self.forget_shared(inode);
         self.virtual_numbers.remove(&(device, inode));
         self.original_numbers.remove(&(device, inode));
@@ -78,12 +81,12 @@ impl Inodes {
     }
 
     /// Records a new file in a shared volume.
-    pub(crate) fn record_created_in_volume(&mut self, device: u64, inode: u64, now: Duration) {
+    pub(crate) fn record_created_in_volume(&mut self, metadata: &Metadata, now: Duration) {
         let Some(shared) = &self.shared else { return };
-        let SharedInodes { files, created_count, device: volume_device } = &mut *shared.borrow_mut();
-        let times = Times::new(now);
-        files.insert(inode, (FIRST_SHARED_NUMBER + *created_count, times));
-        (*created_count, *volume_device) = (*created_count + 1, device);
+        let shared = &mut *shared.borrow_mut();
+        shared.files.insert(metadata.ino(), (FIRST_SHARED_NUMBER + shared.created_count, Times::new(now)));
+        shared.created_count += 1;
+        shared.device = metadata.dev();
     }
 
     fn find_shared(&self, device: u64, inode: u64) -> Option<(u64, Times)> {

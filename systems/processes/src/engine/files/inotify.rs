@@ -7,17 +7,16 @@ use std::rc::{Rc, Weak};
 
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::{Call, CallResult, Engine};
 
 /// The size of `struct inotify_event` without its name: `wd`, `mask`, `cookie` and `len`.
 const EVENT_HEADER_BYTES: usize = 16;
 
 impl Engine {
     /// Handles `inotify_add_watch`, and records that the file is watched.
-    pub(super) fn handle_inotify_add_watch(&mut self, call: &Call) -> Result<Action, CallError> {
-        if !self.is_legacy() && is_inotify_fd(call, call.int_arg(0)) {
-            let instance = Rc::downgrade(&self.copy_descriptor(call, call.int_arg(0))?);
+    pub(crate) fn handle_inotify_add_watch(&mut self, call: &Call) -> CallResult {
+        if !self.is_legacy() && is_inotify_fd(call, call.fd()) {
+            let instance = Rc::downgrade(&self.copy_descriptor(call, call.fd())?);
             let Watchers(instances) = &mut self.node(call).disk.watchers;
             instances.retain(|known| known.strong_count() > 0 && !known.ptr_eq(&instance));
             instances.push(instance);
@@ -61,7 +60,7 @@ pub(crate) fn is_inotify_fd(call: &Call, fd: i32) -> bool {
 
 /// Rewrites the cookies in the events that a program has read. The kernel's cookie, which pairs the two events of a
 /// rename, counts renames on the whole host.
-pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     let Ok(bytes_read) = usize::try_from(result) else { return Ok(result) };
     let mut events = call.memory().read_bytes(call.args[1], bytes_read)?;
     let mut offset = 0;

@@ -4,14 +4,12 @@
 //! that does not detect those instructions, and so falls back to the kernel.
 
 use std::ops::Range;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use nix::sys::statvfs::{FsFlags, statvfs};
 
-use crate::engine::Engine;
-use crate::engine::calls::Call;
+use crate::engine::{Call, Engine};
 
 /// The prefix of the library's file name.
 const LIBSTDCXX_PREFIX: &str = "libstdc++.so";
@@ -34,7 +32,7 @@ impl Engine {
             .host_files
             .patched_library(path, |index| write_patched_library(path, &self.dir, index).ok().flatten())?;
         let (metadata, wall_time) = (fs::metadata(&patched_path).ok()?, self.wall_time(call));
-        self.node(call).disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+        self.node(call).disk.inodes.record_created(&metadata, wall_time);
         Some(patched_path)
     }
 }
@@ -63,12 +61,15 @@ fn disable_hardware_rng(library: &mut [u8]) -> bool {
         .filter(|(_, code)| is_rng_instruction(code))
         .map(|(offset, _)| offset)
         .collect();
-    let cpuid_offsets: Vec<usize> =
-        library.windows(2).enumerate().filter(|(_, code)| *code == CPUID).map(|(offset, _)| offset).collect();
     let is_near_rng_instruction = |offset: &usize| {
         rng_instruction_offsets.iter().any(|rng_offset| CPUID_SEARCH_RANGE.contains(&(*offset as i64 - rng_offset)))
     };
-    let cpuid_offsets: Vec<usize> = cpuid_offsets.into_iter().filter(is_near_rng_instruction).collect();
+    let cpuid_offsets: Vec<usize> = (0..)
+        .zip(library.windows(2))
+        .filter(|(_, code)| *code == CPUID)
+        .map(|(offset, _)| offset)
+        .filter(is_near_rng_instruction)
+        .collect();
     for offset in &cpuid_offsets {
         library[*offset..*offset + 2].copy_from_slice(&XOR_EAX_EAX);
     }

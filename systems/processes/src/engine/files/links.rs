@@ -8,21 +8,18 @@ use std::path::{Path, PathBuf};
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use crate::NodeId;
 use crate::engine::output::{OUTPUT_FILE_NAME, VISIBLE_LOG_PATH};
-use crate::engine::tasks::ExitAction;
-use crate::program::NodeId;
+use crate::engine::{Action, Call, CallResult, Engine};
 
 impl Engine {
-    pub(super) fn handle_readlink(&mut self, call: &Call) -> Result<Action, CallError> {
-        Ok(Action::PassToKernelThen(self.translated_registers(call)?, ExitAction::Callback(translate_target)))
+    pub(crate) fn handle_readlink(&mut self, call: &Call) -> CallResult {
+        Ok(Action::with_callback(self.translated_registers(call)?, translate_target))
     }
 
     /// Returns the target that programs see for a link in `/proc`.
     fn visible_target(&mut self, call: &Call, link: &Path) -> Option<PathBuf> {
-        let (virtual_pid, thread_number) =
-            (self.process(call).virtual_pid, self.tasks.threads[&call.thread].virtual_tid);
+        let (virtual_pid, thread_number) = (self.process(call).virtual_pid, self.tasks[call.thread].virtual_tid);
         match link.to_str()? {
             "/proc/self" => return Some(virtual_pid.to_string().into()),
             "/proc/thread-self" => return Some(format!("{virtual_pid}/task/{thread_number}").into()),
@@ -75,7 +72,7 @@ impl Engine {
 }
 
 /// Replaces the target that the kernel returned for a link in `/proc`.
-fn translate_target(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn translate_target(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result < 0 {
         return Ok(result);
     }

@@ -12,22 +12,20 @@ use nix::libc;
 use nix::unistd::{Pid, Whence, lseek};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::DescriptorKind;
-use crate::engine::files::stat::is_pseudo_fs;
+use super::stat::is_pseudo_fs;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
-use crate::engine::vfs::Layer;
+use crate::engine::vfs::{Layer, to_errno};
+use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine};
 
 /// A directory entry: its offset, inode, type and name.
 type DirEntry = (u64, u64, u8, Vec<u8>);
 
 impl Engine {
-    pub(super) fn handle_getdents(&mut self, call: &Call) -> Result<Action, CallError> {
-        if self.descriptor(call, call.int_arg(0))?.kind != DescriptorKind::File {
+    pub(crate) fn handle_getdents(&mut self, call: &Call) -> CallResult {
+        if self.descriptor(call, call.fd())?.kind != DescriptorKind::File {
             return Err(Errno::ENOTDIR.into());
         }
-        let dir_fd = self.copy_descriptor(call, call.int_arg(0))?;
+        let dir_fd = self.copy_descriptor(call, call.fd())?;
         let start_offset = lseek(&dir_fd, 0, Whence::SeekCur)? as u64;
         let mut entries = self.directory_entries(call)?;
         entries.retain(|entry| entry.0 > start_offset);
@@ -52,8 +50,7 @@ impl Engine {
 
     /// Returns the sorted entries that the program sees in the directory that it has open.
     fn directory_entries(&mut self, call: &Call) -> Result<Vec<DirEntry>, Errno> {
-        let to_errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
-        let fd_path = call.fd_path(call.int_arg(0));
+        let fd_path = call.fd_path(call.fd());
         let device = fd_path.metadata().map_err(to_errno)?.dev();
         let real_path = fs::read_link(&fd_path).map_err(to_errno)?;
         let node = &self.nodes[call.node.0];
@@ -101,7 +98,7 @@ impl Engine {
     /// Returns an entry's name as programs see it. Returns `None` for `/proc` entries of processes outside the node and
     /// of the engine's own descriptors.
     fn visible_entry_name(&self, call: &Call, dir: &Path, name: Vec<u8>) -> Option<Vec<u8>> {
-        let number = std::str::from_utf8(&name).ok().and_then(|name| name.parse::<i32>().ok());
+        let number = str::from_utf8(&name).ok().and_then(|name| name.parse::<i32>().ok());
         let (Ok(proc_subpath), Some(number)) = (dir.strip_prefix("/proc"), number) else { return Some(name) };
         if proc_subpath.ends_with("fd") || proc_subpath.ends_with("fdinfo") {
             return (!(NODE_DIR_FD..=CHANNEL_FD).contains(&number)).then_some(name);
@@ -132,13 +129,13 @@ fn encode_dirent((offset, inode, d_type, name): &DirEntry, is_legacy: bool) -> V
 
 fn dirent_type(file_type: FileType) -> u8 {
     match file_type {
-        file_type if file_type.is_file() => libc::DT_REG,
-        file_type if file_type.is_dir() => libc::DT_DIR,
-        file_type if file_type.is_symlink() => libc::DT_LNK,
-        file_type if file_type.is_fifo() => libc::DT_FIFO,
-        file_type if file_type.is_socket() => libc::DT_SOCK,
-        file_type if file_type.is_char_device() => libc::DT_CHR,
-        file_type if file_type.is_block_device() => libc::DT_BLK,
+        _ if file_type.is_file() => libc::DT_REG,
+        _ if file_type.is_dir() => libc::DT_DIR,
+        _ if file_type.is_symlink() => libc::DT_LNK,
+        _ if file_type.is_fifo() => libc::DT_FIFO,
+        _ if file_type.is_socket() => libc::DT_SOCK,
+        _ if file_type.is_char_device() => libc::DT_CHR,
+        _ if file_type.is_block_device() => libc::DT_BLK,
         _ => libc::DT_UNKNOWN,
     }
 }
@@ -147,10 +144,8 @@ fn dirent_type(file_type: FileType) -> u8 {
 /// in numeric order. The result fits in 31 bits, which is a valid offset on every file system.
 fn dir_offset(name: &[u8]) -> u64 {
     const NUMERIC_BASE: u64 = 1 << 30;
-    let number = std::str::from_utf8(name)
-        .ok()
-        .and_then(|name| name.parse::<u64>().ok())
-        .filter(|&number| number < NUMERIC_BASE);
+    let number =
+        str::from_utf8(name).ok().and_then(|name| name.parse::<u64>().ok()).filter(|&number| number < NUMERIC_BASE);
     number.map_or_else(|| 3 + fnv1a(name) % (NUMERIC_BASE - 3), |number| NUMERIC_BASE + number)
 }
 

@@ -5,8 +5,7 @@ use std::time::Duration;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::{Call, CallResult, Engine};
 
 /// The minimum delay before a blocked thread retries a lock. The delay grows up to `MAX_RETRY_DELAY`, so that a standby
 /// server waiting for the lock does not slow down the whole simulation.
@@ -35,7 +34,7 @@ const LOCK_COMMANDS: [i32; 7] = [
 const L_PID_OFFSET: u64 = 24;
 
 impl Engine {
-    pub(crate) fn handle_lock(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_lock(&mut self, call: &Call) -> CallResult {
         let command = (call.number == S::fcntl).then(|| call.int_arg(1));
         if command.is_none_or(|command| LOCK_COMMANDS.contains(&command)) {
             self.reopen_for_lock(call)?;
@@ -62,7 +61,7 @@ impl Engine {
 }
 
 /// Replaces the host PID in the result of `F_GETLK` with the virtual PID.
-fn translate_lock_owner(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn translate_lock_owner(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     let (memory, l_pid_address) = (call.memory(), call.args[2] + L_PID_OFFSET);
     if result == 0 {
         let host_pid = memory.read_u32(l_pid_address)? as i32;

@@ -35,33 +35,12 @@ mod stat;
 mod statfs;
 pub(crate) mod working_directory;
 
-use syscalls::Sysno as S;
-
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::ProcessId;
-use crate::program::NodeId;
+use crate::engine::{Call, CallResult, Engine, ProcessId};
+use crate::{Error, NodeId};
 
 impl Engine {
-    pub(crate) fn handle_file(&mut self, call: &Call) -> Result<Action, CallError> {
-        match call.number {
-            S::open | S::creat | S::openat | S::openat2 => self.handle_open(call),
-            S::stat | S::lstat | S::fstat | S::newfstatat | S::statx => self.handle_stat(call),
-            S::getdents | S::getdents64 => self.handle_getdents(call),
-            S::statfs | S::fstatfs => self.handle_statfs(call),
-            S::getcwd => self.handle_getcwd(call),
-            S::fsync | S::fdatasync | S::sync | S::syncfs | S::sync_file_range | S::msync => self.handle_sync(call),
-            S::mmap => self.handle_mmap(call),
-            S::fallocate => self.handle_fallocate(call),
-            S::readlink | S::readlinkat => self.handle_readlink(call),
-            S::inotify_add_watch => self.handle_inotify_add_watch(call),
-            _ => self.handle_attribute_change(call),
-        }
-    }
-
     /// Counts the bytes that a program writes, and ends the run if the node exceeds its write limit.
-    pub(crate) fn count_written_by_call(&mut self, call: &Call, bytes: u64) -> Result<(), CallError> {
+    pub(crate) fn count_written_by_call(&mut self, call: &Call, bytes: u64) -> CallResult<()> {
         Ok(self.count_written_bytes(call.process, call.node, bytes)?)
     }
 

@@ -9,13 +9,10 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::files::statfs::mount_table;
+use super::statfs::mount_table;
 use crate::engine::paths::{TranslatedCall, open_flags, path_arguments};
-use crate::engine::revision::Revision;
-use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::Access;
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Revision};
 
 /// The directories that contain generated files.
 const SYSTEM_DIRECTORIES: [&str; 3] = ["/proc", "/sys", "/etc"];
@@ -27,7 +24,7 @@ const RESOLVE_FLAGS_OFFSET: u64 = 16;
 const NO_FOLLOW_FLAGS: i32 = libc::O_NOFOLLOW | libc::O_EXCL;
 
 impl Engine {
-    pub(super) fn handle_open(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_open(&mut self, call: &Call) -> CallResult {
         let path_args = path_arguments(call)?;
         let path_arg = path_args[0].expect("every call that opens a file has a path");
         let path = call.memory().read_c_string(call.args[path_arg.index])?;
@@ -86,7 +83,7 @@ impl Engine {
         call: &Call,
         path_arg_index: usize,
         path: &[u8],
-    ) -> Result<Option<Action>, CallError> {
+    ) -> CallResult<Option<Action>> {
         let name = String::from_utf8_lossy(path);
         if let Some(directory) = self.create_proc_listing(call, &name) {
             return self.redirect_open(call, path_arg_index, &directory, ExitAction::Restore).map(Some);
@@ -107,14 +104,14 @@ impl Engine {
         path_arg_index: usize,
         real_path: &Path,
         on_exit: ExitAction,
-    ) -> Result<Action, CallError> {
+    ) -> CallResult {
         let path_address = self.write_path(call, real_path)?;
         Ok(Action::PassToKernelThen(call.with_args(|args| args[path_arg_index] = path_address), on_exit))
     }
 
     /// Opens the node's captured output again. The output of a container is a pipe, so a new descriptor neither
     /// truncates nor overwrites it.
-    fn reopen_output(&mut self, call: &Call, flags: i32) -> Result<Action, CallError> {
+    fn reopen_output(&mut self, call: &Call, flags: i32) -> CallResult {
         let path_address = self.write_path(call, &self.output(call.node))?;
         let flags = flags & !(libc::O_TRUNC | libc::O_CREAT) | libc::O_APPEND;
         let registers = call.replace_with(S::open, |args| (args[0], args[1]) = (path_address, flags as u64));
@@ -130,7 +127,7 @@ impl Engine {
             return Ok(inode);
         }
         let (metadata, wall_time) = (self.host_files.create_generated(path, content)?, self.wall_time(call));
-        self.node(call).disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+        self.node(call).disk.inodes.record_created(&metadata, wall_time);
         Ok(metadata.ino())
     }
 
@@ -141,7 +138,7 @@ impl Engine {
         real_path: &Path,
         flags: i32,
         creates_file: bool,
-    ) -> Result<Action, CallError> {
+    ) -> CallResult {
         let registers = translated_call.registers.unwrap_or(call.entry_registers);
         if self.node(call).disk.fifos.any_created
             && let Some(action) = self.open_fifo(call, registers, real_path.to_owned(), flags)
@@ -156,17 +153,16 @@ impl Engine {
             let now = self.time.now();
             self.node(call).disk.before_resize(real_path, 0, now)?;
         }
-        let on_exit = ExitAction::Callback(|engine, call, result| {
+        Ok(Action::with_callback(registers, |engine, call, result| {
             engine.finish_open(call, result);
             Ok(result)
-        });
-        Ok(Action::PassToKernelThen(registers, on_exit))
+        }))
     }
 
     /// Records that an `open` call has created or truncated a file.
     fn finish_open(&mut self, call: &Call, fd: i64) {
         self.finish_dir_op(call, fd);
-        if let Ok(metadata) = fs::metadata(format!("/proc/{}/fd/{fd}", call.tid)) {
+        if let Ok(metadata) = fs::metadata(call.fd_path(fd as i32)) {
             let wall_time = self.wall_time(call);
             let disk = &mut self.node(call).disk;
             if metadata.nlink() == 0 {

@@ -18,12 +18,9 @@ use nix::unistd::{Pid, Whence, lseek};
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Call, CallError};
 use crate::engine::descriptors::{FdInfo, descriptor_targets, read_fdinfo};
 use crate::engine::disk::mmap::parse_shared_mapping;
-use crate::engine::revision::Revision;
-use crate::engine::tasks::{ProcessId, Thread};
+use crate::engine::{Call, CallError, CallResult, Engine, ProcessId, Revision, Thread};
 
 /// A copy that a process does not use yet.
 #[derive(Debug)]
@@ -107,7 +104,7 @@ impl Engine {
         call: &Call,
         rebase: &dyn Fn(&Path) -> Option<PathBuf>,
         replacements: &mut Vec<Replacement>,
-    ) -> Result<(), CallError> {
+    ) -> CallResult<()> {
         let process_dir = PathBuf::from(format!("/proc/{}", call.tid));
         let descriptors: Vec<(i32, PathBuf)> =
             descriptor_targets(call.tid).filter_map(|(fd, target)| Some((fd, rebase(&target)?))).collect();
@@ -134,7 +131,7 @@ impl Engine {
     }
 
     /// Opens a path that may be valid only in the engine, and returns the program's descriptor for it.
-    fn open_in_program(&mut self, call: &Call, path: &Path, flags: OFlag) -> Result<u64, CallError> {
+    fn open_in_program(&mut self, call: &Call, path: &Path, flags: OFlag) -> CallResult<u64> {
         let file = open(path, flags | OFlag::O_CLOEXEC, Mode::empty())?;
         self.give_descriptor(call, file.as_fd())
     }
@@ -146,7 +143,7 @@ impl Engine {
         fd: i32,
         path: &Path,
         replacements: &mut Vec<Replacement>,
-    ) -> Result<(), CallError> {
+    ) -> CallResult<()> {
         let (old_file, FdInfo { flags, position, .. }) = (self.copy_descriptor(call, fd)?, read_fdinfo(call.tid, fd)?);
         let known_index = replacements.iter().position(|(known, _)| is_same_description(known, &old_file) == Ok(true));
         let index = known_index.unwrap_or(replacements.len());

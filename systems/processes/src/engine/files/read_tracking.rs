@@ -1,6 +1,6 @@
 //! Records the host files that programs read. A replay can differ if one of these files has changed.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use crate::engine::Engine;
 use crate::engine::vfs::{Layer, ResolvedPath};
@@ -24,7 +24,7 @@ impl Engine {
     /// Returns the host files that programs have opened: executables, libraries, and any other file outside the cluster
     /// directory.
     pub fn files_read(&self) -> Vec<PathBuf> {
-        let is_host_file = |path: &&Path| !path.starts_with(&self.dir) && path.is_file();
-        self.host_files.paths_read().filter(is_host_file).map(Path::to_path_buf).collect()
+        let is_host_file = |path: &&PathBuf| !path.starts_with(&self.dir) && path.is_file();
+        self.host_files.paths_read.iter().filter(is_host_file).cloned().collect()
     }
 }

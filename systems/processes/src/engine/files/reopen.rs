@@ -10,28 +10,27 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{FdInfo, query_fd_info};
 use crate::engine::vfs::{Access, Layer, MountKind};
+use crate::engine::{Action, Call, CallError, CallResult, Engine};
 
 impl Engine {
     /// Handles the calls that set or remove an extended attribute of an open file.
-    pub(crate) fn handle_descriptor_attribute(&mut self, call: &Call) -> Result<Action, CallError> {
-        self.reopen_as_private_copy(call, call.int_arg(0))?;
+    pub(crate) fn handle_descriptor_attribute(&mut self, call: &Call) -> CallResult {
+        self.reopen_as_private_copy(call, call.fd())?;
         Ok(Action::PassToKernel)
     }
 
     /// Prepares a descriptor for a lock. Files that cannot be copied, such as devices, are locked in place.
-    pub(crate) fn reopen_for_lock(&mut self, call: &Call) -> Result<(), CallError> {
-        match self.reopen_as_private_copy(call, call.int_arg(0)) {
+    pub(crate) fn reopen_for_lock(&mut self, call: &Call) -> CallResult<()> {
+        match self.reopen_as_private_copy(call, call.fd()) {
             Err(CallError::Errno(_)) => Ok(()),
             result => result,
         }
     }
 
     /// Makes a descriptor refer to the private copy of its file.
-    pub(crate) fn reopen_as_private_copy(&mut self, call: &Call, fd: i32) -> Result<(), CallError> {
+    pub(crate) fn reopen_as_private_copy(&mut self, call: &Call, fd: i32) -> CallResult<()> {
         let real_path = fs::read_link(call.fd_path(fd)).map_err(|_| Errno::EBADF)?;
         let files = &self.nodes[call.node.0].files;
         let (logical_path, layer) = files.logical_path(&real_path);
@@ -57,20 +56,14 @@ impl Engine {
     }
 
     /// Gives the program's descriptor `new_fd` the number `fd`, and the `O_CLOEXEC` setting in `flags`.
-    pub(super) fn replace_descriptor(
-        &mut self,
-        call: &Call,
-        fd: i32,
-        new_fd: u64,
-        flags: i32,
-    ) -> Result<(), CallError> {
+    pub(crate) fn replace_descriptor(&mut self, call: &Call, fd: i32, new_fd: u64, flags: i32) -> CallResult<()> {
         self.run_syscall(call, S::dup3, &[new_fd, fd as u64, (flags & libc::O_CLOEXEC) as u64])?;
         self.run_syscall(call, S::close, &[new_fd])?;
         self.process(call).descriptors.remove(&fd);
         Ok(())
     }
 
-    pub(crate) fn run_syscall(&mut self, call: &Call, number: S, arguments: &[u64]) -> Result<u64, CallError> {
+    pub(crate) fn run_syscall(&mut self, call: &Call, number: S, arguments: &[u64]) -> CallResult<u64> {
         let result = self.inject_syscall(call, number, arguments)?;
         u64::try_from(result).map_err(|_| Errno::from_raw(-result as i32).into())
     }

@@ -16,16 +16,12 @@ use nix::sys::stat::{FileStat, fstat, stat};
 use nix::unistd::{Gid, Uid};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::arch::decode_syscall;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::files::inodes::Times;
-use crate::engine::files::listing::fnv1a;
+use super::inodes::Times;
+use super::listing::fnv1a;
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::portable::host_identity::{FIXED_TIMESTAMP, HostIdentity};
-use crate::engine::revision::Revision;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
-use crate::engine::tasks::ExitAction;
+use crate::engine::{Action, Call, CallResult, Engine, Revision, arch};
 
 /// The byte offsets of the fields in `struct stat` or `struct statx`. A pair holds an offset and a width.
 struct StatLayout {
@@ -104,19 +100,13 @@ pub(super) fn is_pseudo_fs(device: u64) -> bool {
 }
 
 impl Engine {
-    pub(super) fn handle_stat(&mut self, call: &Call) -> Result<Action, CallError> {
-        let statbuf = match call.number {
-            S::newfstatat if call.int_arg(3) & libc::AT_EMPTY_PATH != 0 => {
-                if call.args[1] == 0 || call.memory().read::<1>(call.args[1])? == [0] {
-                    return self.emulate_fstat(call, call.args[2]);
-                }
-                call.args[2]
-            }
-            S::fstat => return self.emulate_fstat(call, call.args[1]),
-            S::newfstatat => call.args[2],
-            S::statx => call.args[4],
-            _ => call.args[1],
-        };
+    pub(crate) fn handle_stat(&mut self, call: &Call) -> CallResult {
+        let has_empty_path = call.number == S::newfstatat
+            && call.int_arg(3) & libc::AT_EMPTY_PATH != 0
+            && (call.args[1] == 0 || call.memory().read::<1>(call.args[1])? == [0]);
+        if has_empty_path || call.number == S::fstat {
+            return self.emulate_fstat(call);
+        }
         let path_index = usize::from(matches!(call.number, S::newfstatat | S::statx));
         let path = call.memory().read_c_string(call.args[path_index]).unwrap_or_default();
         let generated_file = if path.starts_with(b"/etc/") && !self.is_legacy() {
@@ -130,15 +120,14 @@ impl Engine {
         };
         if call.number == S::statx && self.revision >= Revision::Format9 {
             // The kernel may omit the fields that the mask lacks, and a file without timestamps looks like a host file.
-            let (_, args) = decode_syscall(&registers);
-            registers = Call { args, ..*call }.with_args(|args| args[3] |= u64::from(libc::STATX_BASIC_STATS));
+            registers = arch::with_args(&registers, |args| args[3] |= u64::from(libc::STATX_BASIC_STATS));
         }
-        Ok(Action::PassToKernelThen(registers, ExitAction::Stat { address: statbuf }))
+        Ok(Action::with_callback(registers, Engine::finish_stat))
     }
 
     /// Emulates `fstat`. The engine makes the call itself, so that the program stops only once.
-    fn emulate_fstat(&mut self, call: &Call, statbuf: u64) -> Result<Action, CallError> {
-        let fd = call.int_arg(0);
+    fn emulate_fstat(&mut self, call: &Call) -> CallResult {
+        let fd = call.fd();
         if (NODE_DIR_FD..=CHANNEL_FD).contains(&fd) {
             // Programs that check for leaked descriptors must not find the engine's.
             return Err(Errno::EBADF.into());
@@ -151,17 +140,17 @@ impl Engine {
         };
         let mut bytes = serialize_stat(&file_stat);
         self.virtualize_stat(call, &STAT_LAYOUT, &mut bytes);
-        call.memory().write(statbuf, &bytes)?;
+        call.memory().write(statbuf(call), &bytes)?;
         Ok(Action::Return(0))
     }
 
     /// Rewrites the result of a `stat` call that the kernel executed.
-    pub(crate) fn finish_stat(&mut self, call: &Call, statbuf: u64, result: i64) -> Result<i64, CallError> {
+    fn finish_stat(&mut self, call: &Call, result: i64) -> CallResult<i64> {
         if result == 0 {
             let layout = if call.number == S::statx { &STATX_LAYOUT } else { &STAT_LAYOUT };
-            let mut bytes = call.memory().read_bytes(statbuf, layout.struct_size)?;
+            let mut bytes = call.memory().read_bytes(statbuf(call), layout.struct_size)?;
             self.virtualize_stat(call, layout, &mut bytes);
-            call.memory().write(statbuf, &bytes)?;
+            call.memory().write(statbuf(call), &bytes)?;
         }
         Ok(result)
     }
@@ -189,9 +178,9 @@ impl Engine {
             }
             write_field(bytes, (layout.inode, 8), self.pseudo_file_inode(call));
             layout.write_device(bytes, virtual_device);
-            return layout.write_times(bytes, (Duration::ZERO, self.time.start_date()), None);
+            return layout.write_times(bytes, (Duration::ZERO, self.time.start_date), None);
         }
-        let start_times = (self.time.host_start_time(), self.time.start_date());
+        let start_times = (self.time.host_start_time, self.time.start_date);
         let times = self.node(call).disk.inodes.times(inode);
         let file_type = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
         layout.write_size(bytes, file_type);
@@ -213,7 +202,7 @@ impl Engine {
             return layout.write_times(bytes, start_times, times);
         }
         // A file that existed before the run has the same inode in every run.
-        if predates_run(read_timestamp(bytes, layout.ctime), self.time.host_start_time())
+        if predates_run(read_timestamp(bytes, layout.ctime), self.time.host_start_time)
             && (times.is_none() || !self.is_cluster_device(device))
         {
             layout.write_device(bytes, SYSTEM_DISK_DEVICE);
@@ -308,8 +297,7 @@ impl StatLayout {
             }
         }
         for offset in offsets {
-            write_field(bytes, (offset, 8), FIXED_TIMESTAMP.0);
-            write_field(bytes, (offset + 8, 4), FIXED_TIMESTAMP.1);
+            write_timestamp(bytes, offset, FIXED_TIMESTAMP);
         }
     }
 
@@ -353,9 +341,8 @@ impl StatLayout {
         let btime =
             self.btime.map(|offset| (offset, visible_time(bytes, offset, tracked_times.map(|times| times.created))));
         let timestamps = [(self.mtime, mtime), (self.ctime, ctime), (self.atime, atime)];
-        for (offset, (seconds, nanoseconds)) in timestamps.into_iter().chain(btime) {
-            write_field(bytes, (offset, 8), seconds);
-            write_field(bytes, (offset + 8, 4), nanoseconds);
+        for (offset, timestamp) in timestamps.into_iter().chain(btime) {
+            write_timestamp(bytes, offset, timestamp);
         }
     }
 }
@@ -363,6 +350,11 @@ impl StatLayout {
 /// Reads the seconds and nanoseconds of the timestamp at the given offset.
 fn read_timestamp(bytes: &[u8], offset: usize) -> (u64, u64) {
     (read_field(bytes, (offset, 8)), read_field(bytes, (offset + 8, 4)))
+}
+
+fn write_timestamp(bytes: &mut [u8], offset: usize, (seconds, nanoseconds): (u64, u64)) {
+    write_field(bytes, (offset, 8), seconds);
+    write_field(bytes, (offset + 8, 4), nanoseconds);
 }
 
 /// Returns whether a host timestamp predates the run. The kernel's clock for file timestamps can lag by up to one tick.
@@ -406,4 +398,13 @@ fn serialize_stat(file_stat: &FileStat) -> Vec<u8> {
         write_field(&mut bytes, (offset, 8), value);
     }
     bytes
+}
+
+/// Returns the address of the structure that a call of the `stat` family fills.
+fn statbuf(call: &Call) -> u64 {
+    match call.number {
+        S::newfstatat => call.args[2],
+        S::statx => call.args[4],
+        _ => call.args[1],
+    }
 }

@@ -2,11 +2,9 @@
 
 use std::os::unix::fs::MetadataExt;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::files::stat::is_pseudo_fs;
-use crate::engine::tasks::ExitAction;
+use super::stat::is_pseudo_fs;
 use crate::engine::vfs::NODE_DIR;
+use crate::engine::{Action, Call, CallResult, Engine};
 
 /// Every node has a 64 GiB disk. Half of it is in use before any program writes to it.
 const TOTAL_BLOCKS: u64 = 16 << 20;
@@ -32,37 +30,27 @@ pub(super) fn mount_table(path: &[u8], has_node_disk: bool) -> Option<String> {
     let mounts = MOUNTS.iter().filter(|(_, mount_point, ..)| has_node_disk || *mount_point != NODE_DIR);
     let lines: Vec<String> = match path {
         b"/proc/self/mountinfo" => {
-            let format_line = |((device, mount_point, fs_type, source), mount_id): (&(&str, &str, &str, &str), i32)| {
+            let lines = mounts.zip(21..).map(|((device, mount_point, fs_type, source), mount_id)| {
                 format!("{mount_id} 21 {device} / {mount_point} rw,relatime - {fs_type} {source} rw\n")
-            };
-            mounts.zip(21..).map(format_line).collect()
+            });
+            lines.collect()
         }
-        b"/proc/mounts" | b"/proc/self/mounts" | b"/etc/mtab" => {
-            let format_line = |(_, mount_point, fs_type, source): &(&str, &str, &str, &str)| {
-                format!("{source} {mount_point} {fs_type} rw,relatime 0 0\n")
-            };
-            mounts.map(format_line).collect()
-        }
+        b"/proc/mounts" | b"/proc/self/mounts" | b"/etc/mtab" => mounts
+            .map(|(_, mount_point, fs_type, source)| format!("{source} {mount_point} {fs_type} rw,relatime 0 0\n"))
+            .collect(),
         _ => return None,
     };
     Some(lines.concat())
 }
 
 impl Engine {
-    pub(super) fn handle_statfs(&mut self, call: &Call) -> Result<Action, CallError> {
-        let registers = self.translated_registers(call)?;
-        Ok(Action::PassToKernelThen(registers, ExitAction::Callback(rewrite_statfs)))
-    }
-
-    /// Returns the number of blocks that the node's files occupy.
-    fn blocks_used(&mut self, call: &Call) -> Result<u64, CallError> {
-        let node = self.node(call);
-        Ok(node.list_files()?.iter().map(|(_, metadata)| metadata.len().div_ceil(BLOCK_SIZE)).sum())
+    pub(crate) fn handle_statfs(&mut self, call: &Call) -> CallResult {
+        Ok(Action::with_callback(self.translated_registers(call)?, rewrite_statfs))
     }
 }
 
 /// Replaces the result of a successful `statfs` with values for the simulated disk.
-fn rewrite_statfs(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn rewrite_statfs(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result != 0 {
         return Ok(result);
     }
@@ -77,9 +65,10 @@ fn rewrite_statfs(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
         // A tmpfs is half the size of the node's memory.
         (TMPFS_MAGIC, 1 << 20, 1 << 20)
     } else {
-        let used_blocks = engine.blocks_used(call)?;
+        let files = engine.node(call).list_files()?;
+        let used_blocks = files.iter().map(|(_, metadata)| metadata.len().div_ceil(BLOCK_SIZE)).sum();
         let free_blocks =
-            if engine.node(call).disk.is_full() { 0 } else { (TOTAL_BLOCKS / 2).saturating_sub(used_blocks) };
+            if engine.node(call).disk.fault.full { 0 } else { (TOTAL_BLOCKS / 2).saturating_sub(used_blocks) };
         (EXT4_SUPER_MAGIC, TOTAL_BLOCKS, free_blocks)
     };
     let statfs_fields = [

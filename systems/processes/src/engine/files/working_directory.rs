@@ -9,9 +9,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::libc::AT_FDCWD;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::revision::Revision;
+use crate::engine::{Action, Call, CallResult, Engine, Revision};
 
 /// The directory at which a relative path starts.
 pub(crate) struct StartDirectory {
@@ -49,7 +47,7 @@ impl StartDirectory {
 
 impl Engine {
     /// Emulates `getcwd`, returning a path that is the same in every run.
-    pub(super) fn handle_getcwd(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_getcwd(&mut self, call: &Call) -> CallResult {
         let directory = StartDirectory::find(call, AT_FDCWD).map_err(|_| Errno::ENOENT)?;
         if self.revision >= Revision::Format9 && directory.is_removed() {
             return Err(Errno::ENOENT.into());

@@ -7,16 +7,14 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::{ThreadId, Wait};
+use crate::engine::{Action, Call, CallResult, Engine, ThreadId, Wait};
 
 /// The maximum size of a message.
 const MAX_MESSAGE_BYTES: u64 = 8192;
 /// The default capacity of a queue.
 const DEFAULT_CAPACITY_BYTES: u64 = 16384;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct MessageQueue {
     /// The type and contents of each message, oldest first.
     messages: VecDeque<(i64, Vec<u8>)>,
@@ -52,25 +50,15 @@ impl MessageQueue {
 }
 
 impl Engine {
-    pub(crate) fn handle_message_queue_call(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_message_queue_call(&mut self, call: &Call) -> CallResult {
         let wall_time = self.wall_time(call);
         let pid = self.process(call).virtual_pid;
         if call.number == S::msgget {
-            let unset_time_and_pid = (Duration::ZERO, 0);
-            let create_queue = || {
-                Ok(MessageQueue {
-                    messages: VecDeque::new(),
-                    capacity_bytes: DEFAULT_CAPACITY_BYTES,
-                    last_send: unset_time_and_pid,
-                    last_receive: unset_time_and_pid,
-                })
-            };
-            return Ok(Action::Return(i64::from(self.node(call).ipc.queues.get_or_create(
-                call.int_arg(0),
-                call.int_arg(1),
-                wall_time,
-                create_queue,
-            )?)));
+            let create_queue =
+                || Ok(MessageQueue { capacity_bytes: DEFAULT_CAPACITY_BYTES, ..MessageQueue::default() });
+            let id =
+                self.node(call).ipc.queues.get_or_create(call.int_arg(0), call.int_arg(1), wall_time, create_queue)?;
+            return Ok(Action::Return(i64::from(id)));
         }
         if call.number == S::msgctl {
             return self.handle_msgctl(call, wall_time);
@@ -88,7 +76,7 @@ impl Engine {
             if mtype < 1 || size > MAX_MESSAGE_BYTES {
                 return Err(Errno::EINVAL.into());
             }
-            queue.has_room(size).then_some(()).map(|()| {
+            queue.has_room(size).then(|| {
                 queue.messages.push_back((mtype, memory.read_bytes(address + 8, size as usize)?));
                 queue.last_send = (wall_time, pid);
                 Ok::<u64, Errno>(0)
@@ -121,7 +109,7 @@ impl Engine {
         }
     }
 
-    fn handle_msgctl(&mut self, call: &Call, wall_time: Duration) -> Result<Action, CallError> {
+    fn handle_msgctl(&mut self, call: &Call, wall_time: Duration) -> CallResult {
         let (id, address) = (call.int_arg(0), call.args[2]);
         let node = self.node(call);
         let object = node.ipc.queues.find(id)?;
@@ -152,11 +140,11 @@ impl Engine {
 /// Returns whether a blocked thread can continue: its message fits, a matching message has arrived, or its queue was
 /// removed.
 fn can_resume(engine: &Engine, id: ThreadId) -> bool {
-    let thread = &engine.tasks.threads[&id];
+    let thread = &engine.tasks[id];
     let ipc = &engine.nodes[thread.node.0].ipc;
     let Some(queue) = ipc.waiters.get(&id).and_then(|queue| ipc.queues.objects.get(queue)) else { return true };
-    let (number, args) = crate::engine::arch::decode_syscall(&thread.entry_registers);
-    if number == S::msgsnd.id() as u64 {
+    let (number, args) = thread.syscall();
+    if number == Some(S::msgsnd) {
         return queue.inner.has_room(args[2]);
     }
     queue.inner.find_message(args[3] as i64, args[4] as i32).is_some()

@@ -10,12 +10,11 @@ use std::time::Duration;
 use nix::errno::Errno;
 use nix::libc;
 
-use crate::engine::calls::Call;
+use self::message_queues::MessageQueue;
+use self::semaphores::SemaphoreSet;
+use self::shared_memory::Segment;
 use crate::engine::identity::VIRTUAL_UID;
-use crate::engine::ipc::message_queues::MessageQueue;
-use crate::engine::ipc::semaphores::SemaphoreSet;
-use crate::engine::ipc::shared_memory::Segment;
-use crate::engine::tasks::ThreadId;
+use crate::engine::{Call, ThreadId};
 
 /// A node's System V IPC objects. They last until the node loses power.
 #[derive(Debug, Default)]
@@ -48,8 +47,8 @@ struct IpcObject<T> {
 }
 
 impl<T> IpcTable<T> {
-    fn contains_key(&self, key: i32) -> bool {
-        key != libc::IPC_PRIVATE && self.objects.values().any(|object| object.key == key)
+    fn find_by_key(&self, key: i32) -> Option<i32> {
+        self.objects.iter().find(|(_, object)| key != libc::IPC_PRIVATE && object.key == key).map(|(&id, _)| id)
     }
 
     /// Implements `semget`, `msgget` and `shmget`. Returns the ID of the object with this key, creating the object if
@@ -61,8 +60,7 @@ impl<T> IpcTable<T> {
         wall_time: Duration,
         create: impl FnOnce() -> Result<T, Errno>,
     ) -> Result<i32, Errno> {
-        let existing = self.objects.iter().find(|(_, object)| key != libc::IPC_PRIVATE && object.key == key);
-        if let Some((&id, _)) = existing {
+        if let Some(id) = self.find_by_key(key) {
             let exclusive_flags = libc::IPC_CREAT | libc::IPC_EXCL;
             return if flags & exclusive_flags == exclusive_flags { Err(Errno::EEXIST) } else { Ok(id) };
         }

@@ -6,9 +6,7 @@ use nix::errno::Errno;
 use nix::libc::{self, GETALL, GETNCNT, GETPID, GETVAL, GETZCNT, SETALL, SETVAL};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::{ProcessId, ThreadId, Wait};
+use crate::engine::{Action, Call, CallResult, Engine, Memory, ProcessId, ThreadId, Wait};
 
 /// The maximum value of a semaphore.
 const MAX_SEMAPHORE_VALUE: i32 = 32767;
@@ -58,7 +56,7 @@ impl SemaphoreSet {
 }
 
 impl Engine {
-    pub(crate) fn handle_semaphore_call(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_semaphore_call(&mut self, call: &Call) -> CallResult {
         self.apply_semaphore_undo(call);
         let wall_time = self.wall_time(call);
         match call.number {
@@ -88,20 +86,16 @@ impl Engine {
         let processes = &self.tasks.processes;
         for set in self.nodes[call.node.0].ipc.semaphore_sets.objects.values_mut() {
             for semaphore in &mut set.inner.semaphores {
-                let (live_adjustments, due_adjustments) = std::mem::take(&mut semaphore.undo_adjustments)
-                    .into_iter()
-                    .partition(|(id, _)| processes.contains_key(id));
-                semaphore.undo_adjustments = live_adjustments;
-                let due_adjustments: Vec<(ProcessId, i32)> = due_adjustments;
-                for (_, adjustment) in due_adjustments {
+                for (_, adjustment) in semaphore.undo_adjustments.extract_if(.., |(id, _)| !processes.contains_key(id))
+                {
                     semaphore.value = (semaphore.value + adjustment).clamp(0, MAX_SEMAPHORE_VALUE);
                 }
             }
         }
     }
 
-    fn handle_semop(&mut self, call: &Call, wall_time: Duration) -> Result<Action, CallError> {
-        let ops = ops_from_call(call)?;
+    fn handle_semop(&mut self, call: &Call, wall_time: Duration) -> CallResult {
+        let ops = read_ops(call.memory(), call.args[1], call.args[2])?;
         let (process, pid) = (call.process, self.process(call).virtual_pid);
         let ipc = &mut self.nodes[call.node.0].ipc;
         let previous_wait = ipc.waiters.remove(&call.thread);
@@ -138,7 +132,7 @@ impl Engine {
         }
     }
 
-    fn handle_semctl(&mut self, call: &Call, wall_time: Duration) -> Result<Action, CallError> {
+    fn handle_semctl(&mut self, call: &Call, wall_time: Duration) -> CallResult {
         let [_, semnum, _, argument, ..] = call.args;
         let (id, command, memory) = (call.int_arg(0), call.int_arg(2), call.memory());
         if matches!(command, GETNCNT | GETZCNT) {
@@ -177,11 +171,7 @@ impl Engine {
                     vec![(semnum as usize, argument as i32)]
                 } else {
                     let bytes = memory.read_bytes(argument, semaphore_count * 2)?;
-                    bytes
-                        .chunks_exact(2)
-                        .map(|pair| i32::from(u16::from_le_bytes([pair[0], pair[1]])))
-                        .enumerate()
-                        .collect()
+                    bytes.as_chunks().0.iter().map(|&pair| i32::from(u16::from_le_bytes(pair))).enumerate().collect()
                 };
                 if values.iter().any(|(_, value)| !(0..=MAX_SEMAPHORE_VALUE).contains(value)) {
                     return Err(Errno::ERANGE.into());
@@ -201,13 +191,7 @@ impl Engine {
 
     /// Returns the number of threads that are waiting for a semaphore to increase, or to reach zero if `for_zero` is
     /// set.
-    fn count_semaphore_waiters(
-        &mut self,
-        call: &Call,
-        id: i32,
-        semnum: usize,
-        for_zero: bool,
-    ) -> Result<Action, CallError> {
+    fn count_semaphore_waiters(&mut self, call: &Call, id: i32, semnum: usize, for_zero: bool) -> CallResult {
         let ipc = &self.nodes[call.node.0].ipc;
         let set = &ipc.semaphore_sets.objects.get(&id).ok_or(Errno::EINVAL)?.inner;
         let is_waiter = |thread: &ThreadId| {
@@ -221,8 +205,8 @@ impl Engine {
     /// Returns the operation that blocks a thread, or `None` if the thread can continue.
     fn blocking_semaphore_op(&self, thread: ThreadId, set: &SemaphoreSet) -> Option<SemOp> {
         let thread = self.tasks.threads.get(&thread)?;
-        let (_, args) = crate::engine::arch::decode_syscall(&thread.entry_registers);
-        let ops = read_ops(crate::engine::memory::Memory(thread.tid), args[1], args[2]).ok()?;
+        let (_, args) = thread.syscall();
+        let ops = read_ops(Memory(thread.tid), args[1], args[2]).ok()?;
         set.try_apply(&ops).ok()?.err()
     }
 }
@@ -230,18 +214,14 @@ impl Engine {
 /// Returns whether a blocked thread should retry: all its operations can complete, its set was removed, or an exited
 /// process has undo adjustments.
 fn can_resume(engine: &Engine, id: ThreadId) -> bool {
-    let ipc = &engine.nodes[engine.tasks.threads[&id].node.0].ipc;
+    let ipc = &engine.nodes[engine.tasks[id].node.0].ipc;
     let Some(set) = ipc.waiters.get(&id).and_then(|set| ipc.semaphore_sets.objects.get(set)) else { return true };
     let mut undo_adjustments = set.inner.semaphores.iter().flat_map(|semaphore| &semaphore.undo_adjustments);
     undo_adjustments.any(|(process, _)| !engine.tasks.processes.contains_key(process))
         || engine.blocking_semaphore_op(id, &set.inner).is_none()
 }
 
-fn ops_from_call(call: &Call) -> Result<Vec<SemOp>, Errno> {
-    read_ops(call.memory(), call.args[1], call.args[2])
-}
-
-fn read_ops(memory: crate::engine::memory::Memory, sops: u64, nsops: u64) -> Result<Vec<SemOp>, Errno> {
+fn read_ops(memory: Memory, sops: u64, nsops: u64) -> Result<Vec<SemOp>, Errno> {
     match nsops {
         0 => return Err(Errno::EINVAL),
         1..=MAX_OPS_PER_CALL => {}

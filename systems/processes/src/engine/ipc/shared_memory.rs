@@ -8,9 +8,7 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::ExitAction;
-use crate::engine::{Engine, sys};
+use crate::engine::{Action, Call, CallResult, Engine, sys};
 
 /// The mode bit (`SHM_DEST`) of a segment that is destroyed after its last detach.
 const SHM_DEST: u32 = 0o1000;
@@ -36,7 +34,7 @@ impl Drop for Segment {
 }
 
 impl Engine {
-    pub(crate) fn handle_shared_memory_call(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_shared_memory_call(&mut self, call: &Call) -> CallResult {
         let segments = &mut self.node(call).ipc.segments;
         segments
             .objects
@@ -45,7 +43,7 @@ impl Engine {
             S::shmget => {
                 let [key, size_bytes, flags, ..] = call.args;
                 let key = key as i32;
-                if segments.contains_key(key) {
+                if segments.find_by_key(key).is_some() {
                     let id = segments.get_or_create(key, flags as i32, Duration::ZERO, || Err(Errno::ENOENT))?;
                     let exceeds_segment_size = size_bytes > segments.find(id)?.inner.size_bytes;
                     return if exceeds_segment_size {
@@ -58,17 +56,14 @@ impl Engine {
                     return Err(Errno::ENOENT.into());
                 }
                 let private_args = [libc::IPC_PRIVATE as u64, size_bytes, flags, 0, 0, 0];
-                Ok(Action::PassToKernelThen(
-                    call.with_args(|args| *args = private_args),
-                    ExitAction::Callback(finish_shmget),
-                ))
+                Ok(Action::with_callback(call.with_args(|args| *args = private_args), finish_shmget))
             }
             S::shmat => {
                 let host_id = segments.find(call.int_arg(0))?.inner.host_id;
                 let [_, address, flags, ..] = call.args;
-                Ok(Action::PassToKernelThen(
+                Ok(Action::with_callback(
                     call.with_args(|args| *args = [host_id as u64, address, flags, 0, 0, 0]),
-                    ExitAction::Callback(finish_shmat),
+                    finish_shmat,
                 ))
             }
             S::shmdt => Ok(call.pass_then(finish_shmdt)),
@@ -76,7 +71,7 @@ impl Engine {
         }
     }
 
-    fn handle_shmctl(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn handle_shmctl(&mut self, call: &Call) -> CallResult {
         let (id, address, wall_time) = (call.int_arg(0), call.args[2], self.wall_time(call));
         let object = self.node(call).ipc.segments.find(id)?;
         match call.int_arg(1) {
@@ -103,20 +98,19 @@ impl Engine {
 }
 
 /// Registers a segment that the kernel has created, and returns its node-local ID.
-fn finish_shmget(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_shmget(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result < 0 {
         return Ok(result);
     }
     let (wall_time, creator_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);
     let [key, size_bytes, flags, ..] = call.args;
     let create_segment = || {
-        let (host_id, unset_time) = (result as i32, Duration::ZERO);
         Ok(Segment {
-            host_id,
+            host_id: result as i32,
             size_bytes,
             creator_pid,
-            attach_time: unset_time,
-            detach_time: unset_time,
+            attach_time: Duration::ZERO,
+            detach_time: Duration::ZERO,
             last_pid: 0,
             attach_addresses: BTreeSet::new(),
         })
@@ -124,7 +118,7 @@ fn finish_shmget(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, C
     Ok(i64::from(engine.node(call).ipc.segments.get_or_create(key as i32, flags as i32, wall_time, create_segment)?))
 }
 
-fn finish_shmat(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_shmat(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     let (wall_time, last_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);
     if !(-4095..0).contains(&result) {
         let segment = &mut engine.node(call).ipc.segments.find(call.int_arg(0))?.inner;
@@ -137,7 +131,7 @@ fn finish_shmat(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Ca
 /// Records a detach. The segment is found by address, because a child inherits its parent's segments without attaching
 /// them.
 #[expect(clippy::unnecessary_wraps, reason = "every result handler returns a Result")]
-fn finish_shmdt(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn finish_shmdt(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     let (wall_time, last_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);
     let mut segments = engine.node(call).ipc.segments.objects.values_mut().map(|object| &mut object.inner);
     if let Some(segment) =

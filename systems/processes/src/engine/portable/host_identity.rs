@@ -12,12 +12,10 @@ use std::path::{Path, PathBuf};
 
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::Call;
+use crate::NodeId;
 use crate::engine::files::listing::fnv1a;
-use crate::engine::tasks::ProcessId;
 use crate::engine::vfs::{Layer, MountKind};
-use crate::program::NodeId;
+use crate::engine::{Call, Engine, ProcessId};
 
 /// The timestamp of host files in seconds and nanoseconds, which is the start of 2020.
 pub(crate) const FIXED_TIMESTAMP: (u64, u64) = (1_577_836_800, 0);
@@ -95,7 +93,7 @@ impl Engine {
 
     /// Formats `/proc/<pid>/maps` with the paths that programs see, and without the host's devices and inodes.
     pub(crate) fn format_proc_maps(&self, process: ProcessId) -> Option<String> {
-        let process = &self.tasks.processes[&process];
+        let process = &self.tasks[process];
         let mut text = String::new();
         for line in fs::read_to_string(format!("/proc/{}/maps", process.pid)).ok()?.lines() {
             let fields: Vec<&str> = line.splitn(6, ' ').collect();

@@ -9,10 +9,9 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use super::baseline_cpu;
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
 use crate::engine::identity::VIRTUAL_UID;
-use crate::engine::memory::Memory;
+use crate::engine::memory::u64_words;
+use crate::engine::{Engine, Memory, Registers};
 
 /// The number of entries for which the new auxiliary vector has space. A fixed number keeps the stack pointer
 /// independent of the kernel's version.
@@ -35,7 +34,7 @@ impl Engine {
             return Ok(());
         };
         let stack = Memory(tid).read_bytes(registers.rsp, (strings_end - registers.rsp) as usize)?;
-        let mut words = stack.chunks_exact(8).skip(1).map(|word| u64::from_le_bytes(word.try_into().expect("8 bytes")));
+        let mut words = u64_words(&stack).skip(1);
         let mut read_vector = || words.by_ref().take_while(|&pointer| pointer != 0).collect::<Vec<u64>>();
         let (mut argv, mut envp) = (read_vector(), read_vector());
         let read_string = |pointer: &u64| {

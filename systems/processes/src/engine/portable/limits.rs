@@ -11,10 +11,8 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::sys::{self, CHANNEL_FD, MAX_OPEN_FILES};
-use crate::engine::tasks::ProcessId;
+use crate::engine::{Action, Call, CallResult, Engine, ProcessId};
 
 /// A soft limit and a hard limit.
 type Limit = (u64, u64);
@@ -110,12 +108,12 @@ impl Engine {
     }
 
     fn current_limit(&self, process: ProcessId, resource: usize) -> Limit {
-        let changed_limit = self.tasks.processes[&process].virtual_limits.limits.get(&resource);
+        let changed_limit = self.tasks[process].virtual_limits.limits.get(&resource);
         changed_limit.copied().unwrap_or_else(|| self.initial_limit(resource))
     }
 
     /// Handles `getrlimit`, `setrlimit` and `prlimit64`.
-    pub(super) fn handle_resource_limit(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(super) fn handle_resource_limit(&mut self, call: &Call) -> CallResult {
         let (pid, resource, new_limit, old_limit) = match call.number {
             S::getrlimit => (0, call.int_arg(0), None, Some(call.args[1])),
             S::setrlimit => (0, call.int_arg(0), Some(call.args[1]), None),
@@ -163,7 +161,7 @@ impl Engine {
 
     /// Handles `getpriority` and `setpriority` as for an unprivileged user. Calls for a group or a user apply to the
     /// caller.
-    pub(super) fn handle_nice_value(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(super) fn handle_nice_value(&mut self, call: &Call) -> CallResult {
         let thread = match (call.int_arg(0), call.int_arg(1)) {
             (0, who) if who != 0 => self.tasks.thread_by_tid(self.tasks.host_tid(call.node, who)?),
             (0..=2, _) => self.tasks.threads.get(&call.thread),

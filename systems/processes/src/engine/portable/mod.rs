@@ -20,9 +20,8 @@ pub(crate) mod limits;
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::Action;
 use crate::engine::dispatch::Handler;
+use crate::engine::{Action, Engine};
 
 /// The system calls that the engine emulates only while it hides the host's details.
 const HANDLERS: [(Handler, &[S]); 3] = [

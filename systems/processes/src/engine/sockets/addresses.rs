@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use nix::errno::Errno;
 use nix::libc;
 
-use crate::engine::memory::Memory;
+use crate::engine::Memory;
 
 /// The address family of a socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,8 +72,7 @@ pub(crate) fn read_address(
         libc::AF_INET6 if length >= 24 && family == IpFamily::V6 => {
             let bytes = memory.read::<24>(address)?;
             let ip: [u8; 16] = bytes[8..].try_into().expect("16 of 24 bytes");
-            let ip = Ipv6Addr::from(ip);
-            let ip = ip.to_ipv4_mapped().map_or(IpAddr::V6(ip), IpAddr::V4);
+            let ip = Ipv6Addr::from(ip).to_canonical();
             Ok(Some(SocketAddr::new(ip, u16::from_be_bytes([bytes[2], bytes[3]]))))
         }
         libc::AF_INET | libc::AF_INET6 if sa_family == family.as_raw() => Err(Errno::EINVAL),

@@ -7,12 +7,11 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::calls::Call;
-use crate::engine::memory::Memory;
-use crate::engine::sockets::addresses::{IpFamily, read_address, write_address};
-use crate::engine::sockets::control::encode_control_messages;
-use crate::engine::sockets::inbox::Message;
-use crate::engine::sockets::options::SocketOptions;
+use super::addresses::{IpFamily, read_address, write_address};
+use super::control::encode_control_messages;
+use super::inbox::Message;
+use super::options::SocketOptions;
+use crate::engine::{Call, Memory};
 
 /// The locations of a message's data buffers and peer address in the program's memory.
 #[derive(Debug, Default)]
@@ -51,29 +50,24 @@ const MAX_CONTROL_BYTES: u64 = 20480;
 impl MessageBuffers {
     pub(crate) fn from_call(call: &Call) -> Result<MessageBuffers, Errno> {
         let [_, buf, count, _, addr, addrlen] = call.args;
-        match call.number {
-            S::sendmsg | S::recvmsg => MessageBuffers::from_msghdr(call.memory(), buf),
-            S::readv | S::writev => Ok(MessageBuffers::without_address(read_iovecs(call.memory(), buf, count)?)),
-            S::read | S::write => Ok(MessageBuffers::without_address(vec![(buf, count as usize)])),
-            S::sendto => {
-                let buffers = MessageBuffers::without_address(vec![(buf, count as usize)]);
-                Ok(MessageBuffers { peer_address_ptr: addr, peer_address_len: addrlen as u32, ..buffers })
-            }
-            _ => {
-                let buffers = MessageBuffers::without_address(vec![(buf, count as usize)]);
-                let name_length = if addr == 0 || addrlen == 0 { 0 } else { call.memory().read_u32(addrlen)? };
-                Ok(MessageBuffers {
-                    peer_address_ptr: addr,
-                    peer_address_len: name_length,
-                    peer_address_len_ptr: addrlen,
-                    ..buffers
-                })
-            }
-        }
-    }
-
-    fn without_address(iovecs: Vec<(u64, usize)>) -> MessageBuffers {
-        MessageBuffers { iovecs, ..MessageBuffers::default() }
+        let iovecs = match call.number {
+            S::sendmsg | S::recvmsg => return MessageBuffers::from_msghdr(call.memory(), buf),
+            S::readv | S::writev => read_iovecs(call.memory(), buf, count)?,
+            _ => vec![(buf, count as usize)],
+        };
+        let (peer_address_ptr, peer_address_len, peer_address_len_ptr) = match call.number {
+            S::read | S::write | S::readv | S::writev => (0, 0, 0),
+            S::sendto => (addr, addrlen as u32, 0),
+            _ if addr == 0 || addrlen == 0 => (addr, 0, addrlen),
+            _ => (addr, call.memory().read_u32(addrlen)?, addrlen),
+        };
+        Ok(MessageBuffers {
+            iovecs,
+            peer_address_ptr,
+            peer_address_len,
+            peer_address_len_ptr,
+            ..MessageBuffers::default()
+        })
     }
 
     /// Reads the buffer locations from the `msghdr` at address `msghdr_ptr`.
@@ -81,11 +75,10 @@ impl MessageBuffers {
         let [iov, iovlen] = memory.read_words(msghdr_ptr + MsgHdrLayout::IOV_OFFSET)?;
         let iovecs = read_iovecs(memory, iov, iovlen)?;
         let has_control = memory.read_u64(msghdr_ptr + MsgHdrLayout::CONTROL_LENGTH_OFFSET)? > 0;
-        let (name, name_length) = (memory.read_u64(msghdr_ptr)?, memory.read_u32(msghdr_ptr + 8)?);
         Ok(MessageBuffers {
             iovecs,
-            peer_address_ptr: name,
-            peer_address_len: name_length,
+            peer_address_ptr: memory.read_u64(msghdr_ptr)?,
+            peer_address_len: memory.read_u32(msghdr_ptr + 8)?,
             peer_address_len_ptr: msghdr_ptr + 8,
             msghdr_address: Some(msghdr_ptr),
             has_control,
@@ -98,8 +91,8 @@ impl MessageBuffers {
 
     /// Returns the address and length of each contiguous piece of the byte range that starts at `offset` and is at most
     /// `max_bytes` long.
-    fn segments(&self, offset: usize, max_bytes: usize) -> impl Iterator<Item = (u64, usize)> {
-        let (mut offset, mut remaining_bytes) = (offset, max_bytes);
+    fn segments(&self, mut offset: usize, max_bytes: usize) -> impl Iterator<Item = (u64, usize)> {
+        let mut remaining_bytes = max_bytes;
         self.iovecs.iter().map_while(move |&(start, length)| {
             let skip_len = offset.min(length);
             let take_len = remaining_bytes.min(length - skip_len);
@@ -117,8 +110,7 @@ impl MessageBuffers {
         Ok(bytes)
     }
 
-    pub(crate) fn write(&self, memory: Memory, offset: usize, bytes: &[u8]) -> Result<(), Errno> {
-        let mut bytes = bytes;
+    pub(crate) fn write(&self, memory: Memory, offset: usize, mut bytes: &[u8]) -> Result<(), Errno> {
         for (start, length) in self.segments(offset, bytes.len()) {
             let (chunk, rest) = bytes.split_at(length);
             memory.write(start, chunk)?;

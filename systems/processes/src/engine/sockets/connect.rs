@@ -8,13 +8,11 @@ use nix::libc;
 use nix::sys::socket::{getsockopt, sockopt::SocketError};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
+use super::ports::SocketState;
 use crate::engine::connections::ConnectionState;
 use crate::engine::descriptors::{find_descriptors, query_fd_info};
-use crate::engine::sockets::ports::SocketState;
-use crate::engine::tasks::Wait;
-use crate::event::{End, Event};
+use crate::engine::{Action, Call, CallResult, Engine, Wait};
+use crate::{End, Event};
 
 /// A descriptor's registration in an epoll instance, as shown in `/proc`.
 #[derive(Debug)]
@@ -25,12 +23,7 @@ struct EpollRegistration {
 }
 
 impl Engine {
-    pub(crate) fn connect(
-        &mut self,
-        call: &Call,
-        inode: u64,
-        remote_address: Option<SocketAddr>,
-    ) -> Result<Action, CallError> {
+    pub(crate) fn connect(&mut self, call: &Call, inode: u64, remote_address: Option<SocketAddr>) -> CallResult {
         let socket = self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?;
         let (family, only_v6) = (socket.family, socket.options.is_enabled(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY));
         let bound_address = match socket.state {
@@ -53,7 +46,7 @@ impl Engine {
         };
         let local_ip = bound_address.map(|address| address.ip()).filter(|ip| !ip.is_unspecified()).unwrap_or(source_ip);
         let local_address = SocketAddr::new(local_ip, port);
-        let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
+        let socket_copy = self.copy_descriptor(call, call.fd())?;
         let end = self.sockets.start_connect(&socket_copy, call.node, inode, local_address, remote_address)?;
         match (local_address, remote_address) {
             _ if self.is_local_ip(call.node, remote_address.ip()) => {
@@ -67,8 +60,8 @@ impl Engine {
         self.await_connection(call, end)
     }
 
-    fn await_connection(&mut self, call: &Call, end: End) -> Result<Action, CallError> {
-        if self.descriptor(call, call.int_arg(0))?.nonblocking {
+    fn await_connection(&mut self, call: &Call, end: End) -> CallResult {
+        if self.descriptor(call, call.fd())?.nonblocking {
             return Err(Errno::EINPROGRESS.into());
         }
         let deadline = self.socket_deadline(call, true);
@@ -77,13 +70,8 @@ impl Engine {
 
     /// Handles `connect` on a socket that has already tried to connect. As on Linux, the first call after an attempt
     /// completes returns the result of that attempt.
-    fn handle_repeated_connect(
-        &mut self,
-        call: &Call,
-        end: End,
-        remote_address: Option<SocketAddr>,
-    ) -> Result<Action, CallError> {
-        let nonblocking = self.descriptor(call, call.int_arg(0))?.nonblocking;
+    fn handle_repeated_connect(&mut self, call: &Call, end: End, remote_address: Option<SocketAddr>) -> CallResult {
+        let nonblocking = self.descriptor(call, call.fd())?.nonblocking;
         let connection = self.sockets.connections.get_mut(&end).ok_or(Errno::EISCONN)?;
         let already_reported = std::mem::replace(&mut connection.connect_reported, true);
         match connection.state {
@@ -95,7 +83,7 @@ impl Engine {
             ConnectionState::Open => Ok(Action::Return(0)),
             ConnectionState::Refused(error) if !already_reported => {
                 connection.error = None;
-                let pending_error = getsockopt(&self.copy_descriptor(call, call.int_arg(0))?, SocketError)?;
+                let pending_error = getsockopt(&self.copy_descriptor(call, call.fd())?, SocketError)?;
                 Err(if pending_error == 0 { Errno::ECONNABORTED } else { error }.into())
             }
             ConnectionState::Refused(_) => {
@@ -107,21 +95,19 @@ impl Engine {
 
     /// Replaces the program's socket with a new one and returns the new inode. This is needed because the kernel
     /// connects a Unix socket only once.
-    fn replace_socket(&mut self, call: &Call, end: End) -> Result<u64, CallError> {
-        let fd = call.int_arg(0);
+    fn replace_socket(&mut self, call: &Call, end: End) -> CallResult<u64> {
+        let fd = call.fd();
         let old_inode = self.descriptor(call, fd)?.inode;
         let flags = query_fd_info(call, fd, None)?.flags;
         let registrations = epoll_registrations(call, fd);
         let socket_type = libc::SOCK_STREAM | flags & libc::O_NONBLOCK;
         let new_fd = self.run_syscall(call, S::socket, &[libc::AF_UNIX as u64, socket_type as u64])?;
-        self.run_syscall(call, S::dup3, &[new_fd, fd as u64, (flags & libc::O_CLOEXEC) as u64])?;
-        self.run_syscall(call, S::close, &[new_fd])?;
-        self.process(call).descriptors.remove(&fd);
+        self.replace_descriptor(call, fd, new_fd, flags)?;
         self.process(call).descriptors.remove(&(new_fd as i32));
-        for EpollRegistration { epoll_fd: epoll, events, data } in registrations {
+        for EpollRegistration { epoll_fd, events, data } in registrations {
             let event = [&events.to_le_bytes()[..], &data.to_le_bytes()].concat();
             let event = self.node(call).clock.write_scratch(&event);
-            self.run_syscall(call, S::epoll_ctl, &[epoll as u64, libc::EPOLL_CTL_ADD as u64, fd as u64, event])?;
+            self.run_syscall(call, S::epoll_ctl, &[epoll_fd as u64, libc::EPOLL_CTL_ADD as u64, fd as u64, event])?;
         }
         let inode = self.descriptor(call, fd)?.inode;
         let mut socket = self.sockets.by_inode.remove(&old_inode).ok_or(Errno::EBADF)?;

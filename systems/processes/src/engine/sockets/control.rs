@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use nix::errno::Errno;
 use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_UDP};
 
-use crate::engine::sockets::inbox::Message;
-use crate::engine::sockets::options::SocketOptions;
+use super::inbox::Message;
+use super::options::SocketOptions;
 
 /// The size of a `cmsghdr`.
 const CMSGHDR_BYTES: usize = 16;

@@ -5,8 +5,8 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
+use crate::NodeId;
 use crate::engine::Engine;
-use crate::program::NodeId;
 
 /// The address of the server on each node.
 pub(super) const SERVER_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(127, 0, 0, 11)), 53);

@@ -12,7 +12,7 @@ use std::os::unix::net::UnixStream;
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, recv};
 
-use crate::engine::sockets::control::IpHeader;
+use super::control::IpHeader;
 
 /// The size of Linux's receive buffer.
 const RECEIVE_BUFFER_BYTES: usize = 212_992;
@@ -23,7 +23,7 @@ const MESSAGE_OVERHEAD_BYTES: usize = 768;
 #[derive(Debug)]
 pub(crate) struct Inbox {
     messages: VecDeque<Message>,
-    error: Option<Errno>,
+    pub(super) error: Option<Errno>,
     /// The engine's end of the program's socket.
     engine_socket: UnixStream,
 }
@@ -61,10 +61,6 @@ impl Inbox {
         if self.error.is_some() || self.engine_socket.write(&[0]).is_ok() {
             self.error = Some(error);
         }
-    }
-
-    pub(crate) fn has_error(&self) -> bool {
-        self.error.is_some()
     }
 
     /// Returns the oldest message without removing it.

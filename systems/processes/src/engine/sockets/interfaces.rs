@@ -6,11 +6,9 @@ use std::net::Ipv4Addr;
 use nix::errno::Errno;
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::DescriptorKind;
-use crate::engine::sockets::addresses::IpFamily;
-use crate::engine::sockets::netlink::{BROADCAST_ADDRESS, INTERFACES, Interface, PREFIX_LENGTH};
+use super::addresses::IpFamily;
+use super::netlink::{BROADCAST_ADDRESS, INTERFACES, Interface, PREFIX_LENGTH};
+use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine};
 
 /// The size of the interface name at the start of an `ifreq`.
 const IFNAME_BYTES: usize = 16;
@@ -19,13 +17,13 @@ const IFREQ_BYTES: usize = 40;
 
 impl Engine {
     /// Handles an `ioctl` that queries a network interface. Returns `None` for any other `ioctl`.
-    pub(crate) fn handle_interface_ioctl(&mut self, call: &Call) -> Result<Option<Action>, CallError> {
+    pub(crate) fn handle_interface_ioctl(&mut self, call: &Call) -> CallResult<Option<Action>> {
         let (request, argp, memory) = (u64::from(call.args[1] as u32), call.args[2], call.memory());
         if !(libc::SIOCGIFNAME..=libc::SIOCGIFINDEX).contains(&request) {
             return Ok(None);
         }
         // Any socket will do: `if_nametoindex` uses a Unix socket.
-        if self.descriptor(call, call.int_arg(0))?.kind != DescriptorKind::Socket {
+        if self.descriptor(call, call.fd())?.kind != DescriptorKind::Socket {
             return Ok(None);
         }
         let node_ip = self.node(call).machine.address;

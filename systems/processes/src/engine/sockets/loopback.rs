@@ -5,15 +5,11 @@ use std::time::Duration;
 
 use syscalls::Sysno as S;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::calls::Call;
+use super::loopback_tap::LoopbackTap;
 use crate::engine::connections::ConnectionState;
-use crate::engine::descriptors::DescriptorKind;
 use crate::engine::direct_calls::{OTHER_TRANSFER_CALLS, POLL_CALLS, READ_CALLS};
-use crate::engine::sockets::loopback_tap::LoopbackTap;
-use crate::event::{End, Event, Refusal};
-use crate::program::NodeId;
+use crate::engine::{Call, DescriptorKind, Engine};
+use crate::{End, Error, Event, NodeId, Refusal};
 
 /// The delivery delay of a segment, unless a program polls for the segment. Without a delay, two programs that exchange
 /// messages forever would keep simulated time from advancing.
@@ -38,9 +34,9 @@ pub(crate) struct Loopback {
     in_flight: BTreeMap<(Duration, u64), Packet>,
     last_sequence_number: u64,
     /// The nodes whose programs have opened a loopback connection.
-    active_nodes: BTreeSet<NodeId>,
+    pub(crate) active_nodes: BTreeSet<NodeId>,
     /// The nodes whose programs may have sent loopback data since the last collection.
-    dirty_nodes: BTreeSet<NodeId>,
+    pub(crate) dirty_nodes: BTreeSet<NodeId>,
     pub(super) tap: LoopbackTap,
 }
 
@@ -76,16 +72,6 @@ impl Loopback {
     pub(crate) fn may_have_data_in_flight(&self, node: NodeId) -> bool {
         self.active_nodes.contains(&node) && (self.dirty_nodes.contains(&node) || !self.in_flight.is_empty())
     }
-
-    /// Records that all data sent so far has been collected.
-    pub(crate) fn mark_collected(&mut self) {
-        self.dirty_nodes.clear();
-    }
-
-    /// Records that a node has lost all of its connections.
-    pub(crate) fn remove_node(&mut self, node: NodeId) {
-        self.active_nodes.remove(&node);
-    }
 }
 
 impl Engine {
@@ -114,8 +100,7 @@ impl Engine {
     }
 
     fn fd_may_affect_loopback(&self, call: &Call) -> bool {
-        let descriptor = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0));
-        descriptor.is_none_or(|descriptor| {
+        self.cached_descriptor(call).is_none_or(|descriptor| {
             descriptor.kind == DescriptorKind::Socket
                 && (call.number == S::close || self.is_loopback_connection(descriptor.inode))
         })

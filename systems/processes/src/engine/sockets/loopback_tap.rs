@@ -5,12 +5,11 @@
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, SocketAddrV4};
 
+use super::loopback::Segment;
 use crate::engine::Engine;
-use crate::engine::sockets::loopback::Segment;
-use crate::event::End;
 use crate::network::tap::report;
 use crate::network::{Tap, TappedContent, TappedSegment};
-use crate::program::NodeId;
+use crate::{End, NodeId};
 
 /// The observer of loopback traffic.
 #[derive(Debug, Default)]

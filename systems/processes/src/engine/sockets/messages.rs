@@ -2,23 +2,19 @@
 //! engine instead.
 
 use std::os::fd::{AsRawFd, OwnedFd};
-use std::rc::Rc;
 
 use nix::errno::Errno;
 use nix::libc;
 use nix::poll::PollFlags;
-use nix::sys::socket::{MsgFlags, getsockopt, recv, send, sockopt};
+use nix::sys::socket::{MsgFlags, SockType, getsockopt, recv, sockopt};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, DescriptorKind};
+use super::buffers::{MessageBuffers, MsgHdrLayout};
+use super::ports::SocketState;
+use super::{try_send, unix};
 use crate::engine::partial_transfer::PartialTransfer;
 use crate::engine::poll::is_ready;
-use crate::engine::sockets::buffers::{MessageBuffers, MsgHdrLayout};
-use crate::engine::sockets::ports::{Socket, SocketState};
-use crate::engine::sockets::unix;
-use crate::engine::tasks::{ExitAction, WatchedFd};
+use crate::engine::{Action, Call, CallError, CallResult, Descriptor, DescriptorKind, Engine, ExitAction, WatchedFd};
 
 /// The largest write that is assumed to fit in a socket that the kernel reports as writable.
 const MAX_DIRECT_WRITE_BYTES: usize = 32 << 10;
@@ -33,7 +29,7 @@ const LARGE_WRITE_BYTES: usize = 256 << 10;
 const LOOPBACK_SEND_BYTES: usize = 2560 << 10;
 
 impl Engine {
-    pub(crate) fn handle_send_or_recv(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_send_or_recv(&mut self, call: &Call) -> CallResult {
         if let Some(action) = self.resume_transfer(call)? {
             return Ok(action);
         }
@@ -42,7 +38,7 @@ impl Engine {
             _ => call.int_arg(3),
         };
         let is_write = matches!(call.number, S::sendto | S::sendmsg | S::sendmmsg);
-        let Descriptor { kind, inode, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
+        let Descriptor { kind, inode, nonblocking, .. } = self.descriptor(call, call.fd())?;
         if kind != DescriptorKind::Socket {
             return Ok(Action::PassToKernel);
         }
@@ -52,19 +48,19 @@ impl Engine {
         if flags & nonblocking_flags & libc::MSG_ERRQUEUE != 0 && self.sockets.by_inode.contains_key(&inode) {
             return Err(Errno::EAGAIN.into());
         }
-        if self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox).is_some() {
+        if self.sockets.inbox(inode).is_some() {
             return self.handle_datagram(call, inode, flags, is_blocking);
         }
         if is_write && !self.sockets.by_inode.contains_key(&inode) {
             if is_blocking {
                 // Duplicate the socket first, because doing so later would overwrite the rewritten address in scratch
                 // memory.
-                self.copy_descriptor(call, call.int_arg(0))?;
+                self.copy_descriptor(call, call.fd())?;
             }
             if let Some(entry) = self.translate_unix_destination(call)? {
                 let rewritten_call = Call { entry_registers: entry, ..*call };
                 return if is_blocking {
-                    self.write_when_ready(&rewritten_call)
+                    self.write_when_ready(&rewritten_call, call.fd())
                 } else {
                     Ok(Action::PassToKernelThen(entry, ExitAction::Restore))
                 };
@@ -82,7 +78,7 @@ impl Engine {
             // itself.
             let needs_kernel = call.number == S::sendmmsg || MessageBuffers::from_call(call)?.has_control;
             if needs_kernel && !has_message_address || !self.is_stream(call)? {
-                self.write_when_ready(call)
+                self.write_when_ready(call, call.fd())
             } else {
                 self.send_all(call, 0)
             }
@@ -111,11 +107,11 @@ impl Engine {
 
     /// Handles `read` and `write` on sockets that need special treatment. Returns `None` if the descriptor can be
     /// treated like any other file.
-    pub(crate) fn handle_socket_transfer(&mut self, call: &Call) -> Result<Option<Action>, CallError> {
+    pub(crate) fn handle_socket_transfer(&mut self, call: &Call) -> CallResult<Option<Action>> {
         if !matches!(call.number, S::read | S::readv | S::write | S::writev) {
             return Ok(None);
         }
-        let Descriptor { kind, inode, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
+        let Descriptor { kind, inode, nonblocking, .. } = self.descriptor(call, call.fd())?;
         if kind != DescriptorKind::Socket {
             return Ok(None);
         }
@@ -134,7 +130,7 @@ impl Engine {
     }
 
     /// Passes a call that will not block to the kernel, after delivering any pending loopback data.
-    fn pass_to_kernel(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
+    fn pass_to_kernel(&mut self, call: &Call, inode: u64) -> CallResult {
         if self.is_loopback_connection(inode) {
             self.flush_loopback(call)?;
             if let bytes_sent @ 1.. = self.send_large_loopback_write(call, inode)? {
@@ -149,8 +145,7 @@ impl Engine {
         }
         if self.has_message_address(call, inode) {
             return Ok(if call.number == S::sendmsg {
-                let on_exit = ExitAction::Callback(Engine::substitute_connection_error);
-                Action::PassToKernelThen(self.without_destination(call)?, on_exit)
+                Action::with_callback(self.without_destination(call)?, Engine::substitute_connection_error)
             } else {
                 call.pass_then(Engine::clear_source_addresses)
             });
@@ -167,7 +162,7 @@ impl Engine {
             call.entry_registers
         };
         if strips_address || self.has_connection_error(inode) {
-            return Ok(Action::PassToKernelThen(registers, ExitAction::Callback(Engine::substitute_connection_error)));
+            return Ok(Action::with_callback(registers, Engine::substitute_connection_error));
         }
         Ok(Action::PassToKernel)
     }
@@ -177,7 +172,7 @@ impl Engine {
     ///
     /// Linux fills the whole send buffer in one call. The Unix socket behind the connection holds much less, so a
     /// sender would need many calls to notice that the peer is not reading.
-    fn send_large_loopback_write(&mut self, call: &Call, inode: u64) -> Result<usize, CallError> {
+    fn send_large_loopback_write(&mut self, call: &Call, inode: u64) -> CallResult<usize> {
         let is_write = matches!(call.number, S::write | S::writev | S::sendto | S::sendmsg);
         if !is_write || self.sockets.by_inode[&inode].options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF) {
             return Ok(0);
@@ -188,14 +183,14 @@ impl Engine {
             return Ok(0);
         };
         let (socket_copy, total_bytes) =
-            (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length().min(LOOPBACK_SEND_BYTES));
+            (self.copy_descriptor(call, call.fd())?, buffers.total_length().min(LOOPBACK_SEND_BYTES));
         let (mut bytes_done, mut bytes_at_last_flush) = (0, 0);
         while bytes_done < total_bytes {
             let Ok(bytes) = buffers.read(call.memory(), bytes_done, CHUNK_BYTES.min(total_bytes - bytes_done)) else {
                 break;
             };
             self.track_loopback_activity(call);
-            match send(socket_copy.as_raw_fd(), &bytes, MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL) {
+            match try_send(&socket_copy, &bytes) {
                 Ok(bytes_sent) => bytes_done += bytes_sent,
                 Err(Errno::EAGAIN) if bytes_done > bytes_at_last_flush => {
                     self.flush_loopback(call)?;
@@ -213,25 +208,25 @@ impl Engine {
 
     /// Replaces `ECONNRESET` with the connection's recorded error. The kernel reports `ECONNRESET` regardless of why
     /// the connection ended.
-    pub(super) fn substitute_connection_error(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
+    pub(super) fn substitute_connection_error(&mut self, call: &Call, result: i64) -> CallResult<i64> {
         if result != -(Errno::ECONNRESET as i64) {
             return Ok(result);
         }
-        let inode = self.descriptor(call, call.int_arg(0))?.inode;
+        let inode = self.descriptor(call, call.fd())?.inode;
         Ok(self.sockets.take_error(inode).map_or(result, |error| -(error as i64)))
     }
 
-    fn is_stream(&mut self, call: &Call) -> Result<bool, CallError> {
-        let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
-        Ok(getsockopt(&socket_copy, sockopt::SockType)? == nix::sys::socket::SockType::Stream)
+    fn is_stream(&mut self, call: &Call) -> CallResult<bool> {
+        let socket_copy = self.copy_descriptor(call, call.fd())?;
+        Ok(getsockopt(&socket_copy, sockopt::SockType)? == SockType::Stream)
     }
 
     /// Sends the program's entire buffer, blocking as often as needed for the peer to read it.
-    fn send_all(&mut self, call: &Call, mut bytes_done: usize) -> Result<Action, CallError> {
+    fn send_all(&mut self, call: &Call, mut bytes_done: usize) -> CallResult {
         let buffers = MessageBuffers::from_call(call)?;
-        let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length());
+        let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.fd())?, buffers.total_length());
         let watched_fds = vec![WatchedFd { fd_copy: socket_copy.clone(), events: PollFlags::POLLOUT }];
-        let inode = self.descriptor(call, call.int_arg(0))?.inode;
+        let inode = self.descriptor(call, call.fd())?.inode;
         if bytes_done == 0
             && !has_address(call)
             && !self.has_message_address(call, inode)
@@ -240,10 +235,9 @@ impl Engine {
         {
             return Ok(self.approve_ready(call, watched_fds));
         }
-        let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL;
         while bytes_done < total_bytes {
             let bytes = buffers.read(call.memory(), bytes_done, CHUNK_BYTES)?;
-            match send(socket_copy.as_raw_fd(), &bytes, flags) {
+            match try_send(&socket_copy, &bytes) {
                 Ok(bytes_sent) => bytes_done += bytes_sent,
                 Err(Errno::EAGAIN) => return Ok(self.wait_to_resume_transfer(call, watched_fds, bytes_done, true)),
                 Err(_) if bytes_done > 0 => break,
@@ -255,9 +249,9 @@ impl Engine {
     }
 
     /// Handles `MSG_WAITALL` by blocking until the buffer is full or the stream ends.
-    fn receive_all(&mut self, call: &Call, mut bytes_done: usize) -> Result<Action, CallError> {
+    fn receive_all(&mut self, call: &Call, mut bytes_done: usize) -> CallResult {
         let buffers = MessageBuffers::from_call(call)?;
-        let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length());
+        let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.fd())?, buffers.total_length());
         while bytes_done < total_bytes {
             let mut bytes = vec![0; CHUNK_BYTES.min(total_bytes - bytes_done)];
             match recv(socket_copy.as_raw_fd(), &mut bytes, MsgFlags::MSG_DONTWAIT) {
@@ -272,7 +266,7 @@ impl Engine {
                 }
                 Err(_) if bytes_done > 0 => break,
                 Err(error) => {
-                    let inode = self.descriptor(call, call.int_arg(0))?.inode;
+                    let inode = self.descriptor(call, call.fd())?.inode;
                     return Err(self.sockets.take_error(inode).unwrap_or(error).into());
                 }
             }
@@ -299,11 +293,8 @@ impl Engine {
 
     /// Returns the deadline for a call on a socket, if the program has set a send or receive timeout.
     pub(crate) fn socket_deadline(&mut self, call: &Call, is_write: bool) -> Option<std::time::Duration> {
-        let inode = self
-            .descriptor(call, call.int_arg(0))
-            .ok()
-            .filter(|descriptor| descriptor.kind == DescriptorKind::Socket)?
-            .inode;
+        let inode =
+            self.descriptor(call, call.fd()).ok().filter(|descriptor| descriptor.kind == DescriptorKind::Socket)?.inode;
         let timeout = match self.sockets.by_inode.get(&inode) {
             Some(socket) if is_write => socket.options.send_timeout(),
             None if is_write => self.sockets.send_timeouts.get(&inode).copied(),
@@ -313,7 +304,7 @@ impl Engine {
     }
 
     /// Handles send and receive calls on message-oriented sockets.
-    fn handle_datagram(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> Result<Action, CallError> {
+    fn handle_datagram(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> CallResult {
         match call.number {
             S::sendmmsg | S::recvmmsg => self.handle_mmsg(call, inode, flags, is_blocking),
             S::sendto | S::sendmsg | S::write | S::writev => {
@@ -327,17 +318,17 @@ impl Engine {
         }
     }
 
-    fn wait_for_message(&mut self, call: &Call, is_blocking: bool) -> Result<Action, CallError> {
+    fn wait_for_message(&mut self, call: &Call, is_blocking: bool) -> CallResult {
         if !is_blocking {
             return Err(Errno::EAGAIN.into());
         }
-        let watched_fds = vec![self.watch_fd(call, call.int_arg(0), PollFlags::POLLIN)?];
+        let watched_fds = vec![self.watch_fd(call, call.fd(), PollFlags::POLLIN)?];
         Ok(self.wait_until_ready(call, watched_fds, false))
     }
 
     /// Handles `sendmmsg` and `recvmmsg`. Transfers as many messages as possible without blocking, and waits only for
     /// the first message.
-    fn handle_mmsg(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> Result<Action, CallError> {
+    fn handle_mmsg(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> CallResult {
         let [_, msgvec, vlen, ..] = call.args;
         let mut message_count = 0;
         while message_count < vlen.min(1024) {
@@ -361,7 +352,7 @@ impl Engine {
         Ok(Action::Return(message_count as i64))
     }
 
-    fn send_message(&mut self, call: &Call, inode: u64, buffers: &MessageBuffers) -> Result<usize, CallError> {
+    fn send_message(&mut self, call: &Call, inode: u64, buffers: &MessageBuffers) -> CallResult<usize> {
         let bytes = buffers.read(call.memory(), 0, buffers.total_length().min(1 << 20))?;
         let family = self.sockets.by_inode[&inode].family;
         if let SocketState::Netlink(_) = self.sockets.by_inode[&inode].state {
@@ -378,11 +369,11 @@ impl Engine {
         inode: u64,
         flags: i32,
         buffers: &MessageBuffers,
-    ) -> Result<Option<usize>, CallError> {
+    ) -> CallResult<Option<usize>> {
         if let Some(error) = self.take_datagram_error(call, inode)? {
             return Err(error.into());
         }
-        let socket_copy: Rc<OwnedFd> = self.copy_descriptor(call, call.int_arg(0))?;
+        let socket_copy = self.copy_descriptor(call, call.fd())?;
         let socket = self.sockets.by_inode.get_mut(&inode).ok_or(Errno::EBADF)?;
         let inbox = socket.inbox().ok_or(Errno::EBADF)?;
         let message = if flags & libc::MSG_PEEK != 0 { inbox.peek().cloned() } else { inbox.pop(&socket_copy) };

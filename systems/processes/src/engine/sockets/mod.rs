@@ -32,32 +32,28 @@ mod udp;
 pub(crate) mod unix;
 
 use std::net::{IpAddr, SocketAddr};
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::epoll::{EpollEvent, EpollFlags};
-use nix::sys::socket::bind;
+use nix::sys::socket::{MsgFlags, bind, send};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::DescriptorKind;
-use crate::engine::sockets::addresses::{IpFamily, read_address, write_address};
-use crate::engine::sockets::inbox::Inbox;
-use crate::engine::sockets::options::SocketOptions;
-use crate::engine::sockets::ports::{Socket, SocketState};
-use crate::engine::sockets::udp::UdpSocket;
-use crate::engine::tasks::ExitAction;
-use crate::event::Event;
-use crate::program::NodeId;
+use self::addresses::{IpFamily, read_address, write_address};
+use self::inbox::Inbox;
+use self::options::SocketOptions;
+use self::ports::{Socket, SocketState};
+use self::udp::UdpSocket;
+use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine, ExitAction};
+use crate::{Event, NodeId};
 
 impl Engine {
-    pub(crate) fn handle_socket(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_socket(&mut self, call: &Call) -> CallResult {
         if call.number == S::socket {
             return self.create_socket(call);
         }
-        let descriptor = self.descriptor(call, call.int_arg(0))?;
+        let descriptor = self.descriptor(call, call.fd())?;
         let inode = descriptor.inode;
         let Some(socket) = self.sockets.by_inode.get(&inode) else {
             let is_blocking_accept = descriptor.kind == DescriptorKind::Socket
@@ -97,8 +93,11 @@ impl Engine {
                         self.sockets.connection(inode).is_some_and(|connection| connection.engine_stream.is_none());
                     socket_addresses.1.filter(|_| !has_ended || self.is_legacy()).ok_or(Errno::ENOTCONN)?
                 };
-                let socket_name =
-                    if is_netlink { self.netlink_socket_address(call) } else { family.encode_sockaddr(socket_name) };
+                let socket_name = if is_netlink {
+                    netlink::encode_netlink_address(self.process(call).virtual_pid)
+                } else {
+                    family.encode_sockaddr(socket_name)
+                };
                 write_address(call.memory(), address, addrlen, call.memory().read_u32(addrlen)?, &socket_name)?;
                 Ok(Action::Return(0))
             }
@@ -107,14 +106,13 @@ impl Engine {
         }
     }
 
-    fn create_socket(&mut self, call: &Call) -> Result<Action, CallError> {
+    fn create_socket(&mut self, call: &Call) -> CallResult {
         let [domain, type_and_flags, protocol, ..] = call.args;
-        let (stream_type, datagram_type) = (libc::SOCK_STREAM, libc::SOCK_DGRAM);
         let (socket_type, flags) = (type_and_flags as i32 & 0xf, type_and_flags & !0xf);
         let matches_protocol = |expected_type, expected_protocol| {
             socket_type == expected_type && [0, expected_protocol].contains(&(protocol as i32))
         };
-        let address_family = match domain as i32 {
+        let family = match domain as i32 {
             libc::AF_UNIX => return Ok(Action::PassToKernel),
             libc::AF_INET => IpFamily::V4,
             libc::AF_INET6 => IpFamily::V6,
@@ -128,33 +126,32 @@ impl Engine {
         self.sockets.remove_closed_if_over_threshold();
         let is_netlink = domain as i32 == libc::AF_NETLINK;
         if !is_netlink
-            && !matches_protocol(stream_type, libc::IPPROTO_TCP)
-            && !matches_protocol(datagram_type, libc::IPPROTO_UDP)
+            && !matches_protocol(libc::SOCK_STREAM, libc::IPPROTO_TCP)
+            && !matches_protocol(libc::SOCK_DGRAM, libc::IPPROTO_UDP)
         {
             self.report_unsupported_feature(call.node, "a protocol other than TCP and UDP");
             return Err(if socket_type == libc::SOCK_RAW { Errno::EPERM } else { Errno::EPROTONOSUPPORT }.into());
         }
-        let arguments = [libc::AF_UNIX as u64, flags | stream_type as u64];
+        let arguments = [libc::AF_UNIX as u64, flags | libc::SOCK_STREAM as u64];
         let fd = self.inject_syscall(call, S::socket, &arguments)?;
         if fd < 0 {
             return Ok(Action::Return(fd));
         }
         let inode = self.descriptor(call, fd as i32)?.inode;
-        let role = if is_netlink {
+        let state = if is_netlink {
             SocketState::Netlink(self.create_inbox(call, fd as i32, inode)?)
-        } else if socket_type == datagram_type {
+        } else if socket_type == libc::SOCK_DGRAM {
             let inbox = self.create_inbox(call, fd as i32, inode)?;
             SocketState::Udp(UdpSocket { local_address: None, explicit_bind_address: None, peer_address: None, inbox })
         } else {
             SocketState::Unbound
         };
-        let (socket_id, options) = (self.sockets.allocate_end(), SocketOptions::default());
         let socket = Socket {
-            sequence_number: socket_id,
+            sequence_number: self.sockets.allocate_end(),
             node: call.node,
-            family: address_family,
-            options,
-            state: role,
+            family,
+            options: SocketOptions::default(),
+            state,
             is_listening: false,
         };
         self.sockets.by_inode.insert(inode, socket);
@@ -162,7 +159,7 @@ impl Engine {
     }
 
     /// Creates the receive queue for a new socket, and watches the socket so that the engine notices when it is closed.
-    fn create_inbox(&mut self, call: &Call, fd: i32, inode: u64) -> Result<Inbox, CallError> {
+    fn create_inbox(&mut self, call: &Call, fd: i32, inode: u64) -> CallResult<Inbox> {
         let socket_copy = self.copy_descriptor(call, fd)?;
         let engine_socket = self.sockets.connect_to_hub(&socket_copy)?;
         let end = self.sockets.allocate_end();
@@ -182,7 +179,7 @@ impl Engine {
 
     /// Emulates `bind`. The underlying Unix socket is bound to a unique name, which lets the engine check whether the
     /// socket is still open.
-    fn bind(&mut self, call: &Call, inode: u64, requested_address: SocketAddr) -> Result<Action, CallError> {
+    fn bind(&mut self, call: &Call, inode: u64, requested_address: SocketAddr) -> CallResult {
         let ip = requested_address.ip();
         if !ip.is_unspecified() && !self.is_local_ip(call.node, ip) {
             return Err(Errno::EADDRNOTAVAIL.into());
@@ -196,7 +193,7 @@ impl Engine {
         if self.sockets.is_address_in_use(inode, local_address, false) {
             return Err(Errno::EADDRINUSE.into());
         }
-        let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
+        let socket_copy = self.copy_descriptor(call, call.fd())?;
         // This fails if the socket is already bound, because it already has a name.
         bind(socket_copy.as_raw_fd(), &self.sockets.abstract_address(inode)?)?;
         match self.sockets.by_inode.get_mut(&inode).map(|socket| &mut socket.state) {
@@ -204,7 +201,7 @@ impl Engine {
                 (udp_socket.local_address, udp_socket.explicit_bind_address) =
                     (Some(local_address), Some(local_address));
             }
-            Some(role) => *role = SocketState::Bound(local_address),
+            Some(state) => *state = SocketState::Bound(local_address),
             None => {}
         }
         Ok(Action::Return(0))
@@ -220,10 +217,9 @@ impl Engine {
         }
     }
 
-    fn listen(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
-        let (role, family) =
-            self.sockets.by_inode.get(&inode).map(|socket| (&socket.state, socket.family)).ok_or(Errno::EBADF)?;
-        let local_address = match role {
+    fn listen(&mut self, call: &Call, inode: u64) -> CallResult {
+        let &Socket { ref state, family, .. } = self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?;
+        let local_address = match state {
             SocketState::Bound(local_address) => *local_address,
             SocketState::Unbound => {
                 self.bind(call, inode, family.unspecified_address())?;
@@ -242,17 +238,14 @@ impl Engine {
         Ok(Action::PassToKernel)
     }
 
-    fn accept(&mut self, call: &Call, listener_inode: u64, nonblocking: bool) -> Result<Action, CallError> {
+    fn accept(&mut self, call: &Call, listener_inode: u64, nonblocking: bool) -> CallResult {
         if nonblocking {
             self.flush_loopback(call)?;
         } else if let wait_action @ Action::Wait(..) = self.wait_for_input(call)? {
             return Ok(wait_action);
         }
-        let addr_capacity = if call.args[2] == 0 { 0 } else { call.memory().read_u32(call.args[2])? };
-        Ok(Action::PassToKernelThen(
-            call.entry_registers,
-            ExitAction::Accept { listener_inode, addrlen: addr_capacity },
-        ))
+        let addrlen = if call.args[2] == 0 { 0 } else { call.memory().read_u32(call.args[2])? };
+        Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Accept { listener_inode, addrlen }))
     }
 
     /// Completes an `accept` after the kernel has accepted the oldest pending connection, and writes the peer's
@@ -263,7 +256,7 @@ impl Engine {
         listener_inode: u64,
         addr_capacity: u32,
         result: i64,
-    ) -> Result<i64, CallError> {
+    ) -> CallResult<i64> {
         if result < 0 {
             return Ok(result);
         }
@@ -274,4 +267,9 @@ impl Engine {
         }
         Ok(result)
     }
+}
+
+/// Sends bytes through the engine's copy of a program's socket, without blocking and without raising `SIGPIPE`.
+pub(crate) fn try_send(socket: &OwnedFd, bytes: &[u8]) -> Result<usize, Errno> {
+    send(socket.as_raw_fd(), bytes, MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL)
 }

@@ -6,11 +6,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use nix::errno::Errno;
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Call, CallError};
-use crate::engine::sockets::control::IpHeader;
-use crate::engine::sockets::inbox::Message;
-use crate::engine::sockets::ports::Socket;
+use super::control::IpHeader;
+use super::inbox::Message;
+use crate::engine::{Call, CallResult, Engine};
 
 /// A network interface, with its index, name, hardware type, flags and MTU.
 pub(super) struct Interface {
@@ -37,12 +35,7 @@ const NLMSGHDR_BYTES: usize = 16;
 
 impl Engine {
     /// Handles a netlink request and queues the response. Returns the length of the request.
-    pub(crate) fn handle_netlink_request(
-        &mut self,
-        call: &Call,
-        inode: u64,
-        request: &[u8],
-    ) -> Result<usize, CallError> {
+    pub(crate) fn handle_netlink_request(&mut self, call: &Call, inode: u64, request: &[u8]) -> CallResult<usize> {
         let Some((header, body)) = request.split_first_chunk::<NLMSGHDR_BYTES>() else {
             return Err(Errno::EINVAL.into());
         };
@@ -80,16 +73,14 @@ impl Engine {
         };
         let done_message = encode_message(libc::NLMSG_DONE as u16, libc::NLM_F_MULTI, &[0; 4]);
         let bytes = entries.into_iter().chain([done_message]).flatten().collect();
-        let kernel_address = [&(libc::AF_NETLINK as u16).to_le_bytes()[..], &[0; 10]].concat();
-        let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox).ok_or(Errno::EBADF)?;
-        inbox.push(Message { source_sockaddr: kernel_address, destination: None, header: IpHeader::default(), bytes });
+        let inbox = self.sockets.inbox(inode).ok_or(Errno::EBADF)?;
+        inbox.push(Message {
+            source_sockaddr: encode_netlink_address(0),
+            destination: None,
+            header: IpHeader::default(),
+            bytes,
+        });
         Ok(request.len())
-    }
-
-    /// Returns the `sockaddr_nl` of a netlink socket. Its port ID is the virtual PID of the process.
-    pub(crate) fn netlink_socket_address(&mut self, call: &Call) -> Vec<u8> {
-        let port_id = self.process(call).virtual_pid;
-        [&(libc::AF_NETLINK as u16).to_le_bytes()[..], &[0; 2], &port_id.to_le_bytes(), &[0; 4]].concat()
     }
 }
 
@@ -107,12 +98,12 @@ fn encode_attribute(attribute_type: u16, value: &[u8]) -> Vec<u8> {
 
 /// Encodes an `ifinfomsg` with its attributes.
 fn encode_link_message(interface: &Interface, node_ip: Ipv4Addr) -> Vec<u8> {
-    let Interface { index: ifindex, name, hardware_type: link_type, flags, mtu } = interface;
+    let Interface { index, name, hardware_type, flags, mtu } = interface;
     let [a, b, c, d] = node_ip.octets();
-    let mac_address = if *ifindex == 1 { [0; 6] } else { [2, 0, a, b, c, d] };
-    let broadcast_mac = if *ifindex == 1 { [0; 6] } else { [0xff; 6] };
+    let mac_address = if *index == 1 { [0; 6] } else { [2, 0, a, b, c, d] };
+    let broadcast_mac = if *index == 1 { [0; 6] } else { [0xff; 6] };
     let mut bytes =
-        [&[0; 2][..], &link_type.to_le_bytes(), &ifindex.to_le_bytes(), &flags.to_le_bytes(), &[0; 4]].concat();
+        [&[0; 2][..], &hardware_type.to_le_bytes(), &index.to_le_bytes(), &flags.to_le_bytes(), &[0; 4]].concat();
     bytes.extend(encode_attribute(libc::IFLA_IFNAME, name));
     bytes.extend(encode_attribute(libc::IFLA_MTU, &mtu.to_le_bytes()));
     bytes.extend(encode_attribute(libc::IFLA_ADDRESS, &mac_address));
@@ -141,4 +132,9 @@ fn encode_address_message(ifindex: u32, ip: IpAddr) -> Vec<u8> {
         bytes.extend(encode_attribute(libc::IFA_BROADCAST, &BROADCAST_ADDRESS.octets()));
     }
     bytes
+}
+
+/// Encodes a `sockaddr_nl`. The kernel has the port ID 0, and a program's socket has its process ID.
+pub(super) fn encode_netlink_address(port_id: i32) -> Vec<u8> {
+    [&(libc::AF_NETLINK as u16).to_le_bytes()[..], &[0; 2], &port_id.to_le_bytes(), &[0; 4]].concat()
 }

@@ -7,8 +7,8 @@
 use nix::errno::Errno;
 use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, IPPROTO_UDP, SOL_SOCKET};
 
-use crate::engine::sockets::addresses::IpFamily;
-use crate::engine::sockets::ports::{Socket, SocketState};
+use super::addresses::IpFamily;
+use super::ports::{Socket, SocketState};
 
 const SO_ZEROCOPY: i32 = 60;
 

@@ -8,14 +8,13 @@ use nix::errno::Errno;
 use nix::libc::{IPPROTO_IPV6, IPV6_V6ONLY, SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET};
 use nix::sys::socket::{AddressFamily, SockFlag, SockType, bind, socket};
 
+use super::addresses::IpFamily;
+use super::inbox::Inbox;
+use super::options::SocketOptions;
+use super::udp::UdpSocket;
 use crate::engine::connections::{Connection, ConnectionState, Sockets};
-use crate::engine::sockets::addresses::IpFamily;
-use crate::engine::sockets::inbox::Inbox;
-use crate::engine::sockets::options::SocketOptions;
-use crate::engine::sockets::udp::UdpSocket;
 use crate::engine::stable_hash::hash_route;
-use crate::event::End;
-use crate::program::NodeId;
+use crate::{End, NodeId};
 
 /// An emulated socket, which the program sees as a network socket.
 #[derive(Debug)]
@@ -119,35 +118,32 @@ impl Sockets {
     /// Returns a socket's local address, and its peer's address if it is connected.
     pub(crate) fn addresses(&self, inode: u64) -> (SocketAddr, Option<SocketAddr>) {
         let Some(socket) = self.by_inode.get(&inode) else { return (IpFamily::V4.unspecified_address(), None) };
-        match &socket.state {
-            SocketState::Bound(address) => (*address, None),
-            SocketState::Udp(udp_socket) => (
-                udp_socket.local_address.unwrap_or_else(|| socket.family.unspecified_address()),
-                udp_socket.peer_address,
+        let local_address = socket.bound_address().unwrap_or(socket.family.unspecified_address());
+        match (&socket.state, self.connection(inode)) {
+            (SocketState::Udp(udp_socket), _) => (local_address, udp_socket.peer_address),
+            (_, Some(connection)) => (
+                connection.local_address,
+                (connection.state == ConnectionState::Open).then_some(connection.remote_address),
             ),
-            SocketState::Unbound | SocketState::Netlink(_) => (socket.family.unspecified_address(), None),
-            SocketState::Connection(end) => self.connections.get(end).map_or_else(
-                || (socket.family.unspecified_address(), None),
-                |connection| {
-                    (
-                        connection.local_address,
-                        (connection.state == ConnectionState::Open).then_some(connection.remote_address),
-                    )
-                },
-            ),
+            _ => (local_address, None),
         }
     }
 
     /// Returns the connection of the socket with this inode.
     pub(crate) fn connection(&self, inode: u64) -> Option<&Connection> {
-        let Some(Socket { state: SocketState::Connection(end), .. }) = self.by_inode.get(&inode) else { return None };
+        let SocketState::Connection(end) = &self.by_inode.get(&inode)?.state else { return None };
         self.connections.get(end)
     }
 
     /// Takes the actual error that ended a connection. The kernel reports each of these errors as a reset.
     pub(crate) fn take_error(&mut self, inode: u64) -> Option<Errno> {
-        let Some(Socket { state: SocketState::Connection(end), .. }) = self.by_inode.get(&inode) else { return None };
+        let SocketState::Connection(end) = &self.by_inode.get(&inode)?.state else { return None };
         self.connections.get_mut(end)?.error.take()
+    }
+
+    /// Returns the inbox of a UDP or netlink socket.
+    pub(crate) fn inbox(&mut self, inode: u64) -> Option<&mut Inbox> {
+        self.by_inode.get_mut(&inode)?.inbox()
     }
 
     /// Returns whether another open socket prevents this socket from binding to the address, or from listening on it if

@@ -3,20 +3,14 @@
 //! TCP ignores a destination and reports no source (`send(2)`, `recv(2)`). The Unix socket behind the connection would
 //! refuse a destination, and name the engine as the source.
 
-use std::os::fd::AsRawFd;
-
 use nix::errno::Errno;
 use nix::libc;
 use nix::poll::PollFlags;
-use nix::sys::socket::{MsgFlags, send};
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::revision::Revision;
-use crate::engine::sockets::buffers::{MessageBuffers, MsgHdrLayout};
-use crate::engine::tasks::WatchedFd;
+use super::buffers::{MessageBuffers, MsgHdrLayout};
+use super::try_send;
+use crate::engine::{Action, Call, CallResult, Engine, Registers, Revision, WatchedFd};
 
 /// The maximum number of bytes that one message of `sendmmsg` sends. The socket's buffer is smaller.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
@@ -53,7 +47,7 @@ impl Engine {
     }
 
     /// Removes the source addresses from the result of `recvmsg` or `recvmmsg`.
-    pub(super) fn clear_source_addresses(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
+    pub(super) fn clear_source_addresses(&mut self, call: &Call, result: i64) -> CallResult<i64> {
         let Ok(count) = usize::try_from(result) else { return self.substitute_connection_error(call, result) };
         let message_count = if call.number == S::recvmmsg { count } else { 1 };
         for header in message_headers(call).take(message_count).filter(|header| has_name(call, *header)) {
@@ -63,18 +57,13 @@ impl Engine {
     }
 
     /// Emulates `sendmmsg`. The kernel writes its results to the headers, so it cannot be given copies of them.
-    pub(super) fn send_stream_messages(
-        &mut self,
-        call: &Call,
-        inode: u64,
-        is_blocking: bool,
-    ) -> Result<Action, CallError> {
-        let fd_copy = self.copy_descriptor(call, call.int_arg(0))?;
+    pub(super) fn send_stream_messages(&mut self, call: &Call, inode: u64, is_blocking: bool) -> CallResult {
+        let fd_copy = self.copy_descriptor(call, call.fd())?;
         let mut message_count = 0;
         for header in message_headers(call) {
             let buffers = MessageBuffers::from_msghdr(call.memory(), header)?;
             let bytes = buffers.read(call.memory(), 0, MAX_MESSAGE_BYTES)?;
-            let bytes_sent = match send(fd_copy.as_raw_fd(), &bytes, MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL) {
+            let bytes_sent = match try_send(&fd_copy, &bytes) {
                 Ok(bytes_sent) => bytes_sent,
                 Err(_) if message_count > 0 => break,
                 Err(Errno::EAGAIN) if is_blocking => {

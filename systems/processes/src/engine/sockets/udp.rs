@@ -6,14 +6,12 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
 use nix::errno::Errno;
 use nix::libc;
 
-use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::sockets::control::{IpHeader, SendSettings};
-use crate::engine::sockets::dns;
-use crate::engine::sockets::inbox::{Inbox, Message};
-use crate::engine::sockets::ports::{Socket, SocketState};
-use crate::event::Event;
-use crate::program::NodeId;
+use super::control::{IpHeader, SendSettings};
+use super::dns;
+use super::inbox::{Inbox, Message};
+use super::ports::{Socket, SocketState};
+use crate::engine::{Action, Call, CallResult, Engine};
+use crate::{Event, NodeId};
 
 /// The state of a UDP socket.
 #[derive(Debug)]
@@ -44,12 +42,7 @@ impl Engine {
 
     /// Handles `connect` on a UDP socket. Sets the peer to `peer_address`, or disconnects the socket if `peer_address`
     /// is `None`.
-    pub(crate) fn connect_udp(
-        &mut self,
-        call: &Call,
-        inode: u64,
-        peer_address: Option<SocketAddr>,
-    ) -> Result<Action, CallError> {
+    pub(crate) fn connect_udp(&mut self, call: &Call, inode: u64, peer_address: Option<SocketAddr>) -> CallResult {
         if let Some(peer_address) = peer_address {
             let source_ip = self.source_ip(call.node, peer_address.ip())?;
             self.autobind_udp(call, inode, source_ip)?;
@@ -64,7 +57,7 @@ impl Engine {
 
     /// Binds the socket to `ip` unless it already has a specific IP address, and allocates a port if it has none.
     /// Returns the local address.
-    fn autobind_udp(&mut self, call: &Call, inode: u64, ip: IpAddr) -> Result<SocketAddr, CallError> {
+    fn autobind_udp(&mut self, call: &Call, inode: u64, ip: IpAddr) -> CallResult<SocketAddr> {
         let port = match self.udp_socket_mut(inode)?.local_address {
             Some(local_address) if !local_address.ip().is_unspecified() => return Ok(local_address),
             Some(local_address) => local_address.port(),
@@ -77,14 +70,11 @@ impl Engine {
 
     /// Returns the source IP address that a node uses to reach `destination_ip`.
     pub(crate) fn source_ip(&self, node: NodeId, destination_ip: IpAddr) -> Result<IpAddr, Errno> {
+        let is_local = destination_ip.is_loopback() || destination_ip.is_unspecified();
         match destination_ip {
-            IpAddr::V4(destination_ip) if destination_ip.is_loopback() || destination_ip.is_unspecified() => {
-                Ok(Ipv4Addr::LOCALHOST.into())
-            }
+            IpAddr::V4(_) if is_local => Ok(Ipv4Addr::LOCALHOST.into()),
             IpAddr::V4(_) => Ok(self.nodes[node.0].machine.address.into()),
-            IpAddr::V6(destination_ip) if destination_ip.is_loopback() || destination_ip.is_unspecified() => {
-                Ok(Ipv6Addr::LOCALHOST.into())
-            }
+            IpAddr::V6(_) if is_local => Ok(Ipv6Addr::LOCALHOST.into()),
             IpAddr::V6(_) => Err(Errno::ENETUNREACH),
         }
     }
@@ -101,12 +91,11 @@ impl Engine {
         destination: Option<SocketAddr>,
         bytes: &[u8],
         control: &[u8],
-    ) -> Result<usize, CallError> {
+    ) -> CallResult<usize> {
         if let Some(error) = self.take_datagram_error(call, inode)? {
             return Err(error.into());
         }
-        let UdpSocket { local_address: local, peer_address: remote, .. } = self.udp_socket_mut(inode)?;
-        let (local, remote) = (*local, *remote);
+        let UdpSocket { local_address: local, peer_address: remote, .. } = *self.udp_socket_mut(inode)?;
         let mut destination = destination.or(remote).ok_or(Errno::EDESTADDRREQ)?;
         if destination.port() == 0 {
             return Err(Errno::EINVAL.into());
@@ -134,8 +123,7 @@ impl Engine {
                 SocketAddr::new(source_ip, self.autobind_udp(call, inode, wildcard_ip)?.port())
             }
         };
-        let byte_count = bytes.len();
-        self.count_written_by_call(call, byte_count as u64)?;
+        self.count_written_by_call(call, bytes.len() as u64)?;
         for datagram in datagrams {
             if self.is_local_ip(call.node, destination.ip()) {
                 self.report_loopback_datagram(call.node, source_address, destination, datagram);
@@ -156,7 +144,7 @@ impl Engine {
                 self.send_remote_datagram(call, inode, source_address, destination, datagram.to_vec())?;
             }
         }
-        Ok(byte_count)
+        Ok(bytes.len())
     }
 
     fn send_remote_datagram(
@@ -238,13 +226,11 @@ impl Engine {
     }
 
     /// Takes the pending error from an earlier datagram that was not delivered, if there is one.
-    pub(crate) fn take_datagram_error(&mut self, call: &Call, inode: u64) -> Result<Option<Errno>, CallError> {
-        let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox);
-        if !inbox.is_some_and(|inbox| inbox.has_error()) {
+    pub(crate) fn take_datagram_error(&mut self, call: &Call, inode: u64) -> CallResult<Option<Errno>> {
+        if self.sockets.inbox(inode).and_then(|inbox| inbox.error).is_none() {
             return Ok(None);
         }
-        let program_socket = self.copy_descriptor(call, call.int_arg(0))?;
-        let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox);
-        Ok(inbox.and_then(|inbox| inbox.take_error(&program_socket)))
+        let program_socket = self.copy_descriptor(call, call.fd())?;
+        Ok(self.sockets.inbox(inode).and_then(|inbox| inbox.take_error(&program_socket)))
     }
 }

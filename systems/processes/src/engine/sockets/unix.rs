@@ -13,14 +13,10 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::arch::Registers;
-use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::node::Node;
-use crate::engine::sockets::addresses::write_address;
-use crate::engine::sockets::buffers::MsgHdrLayout;
-use crate::engine::tasks::ExitAction;
+use super::addresses::write_address;
+use super::buffers::MsgHdrLayout;
 use crate::engine::vfs::{Access, FinalLink, to_errno};
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Node, Registers};
 
 /// The size of a `sockaddr_un`: the address family, and a `sun_path` of 108 bytes.
 const SOCKADDR_UN_BYTES: usize = 110;
@@ -94,7 +90,7 @@ impl Node {
 
 impl Engine {
     /// Handles `bind` and `connect` on a Unix socket.
-    pub(crate) fn handle_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_unix_address(&mut self, call: &Call) -> CallResult {
         let [_, addr, addrlen, ..] = call.args;
         let Some(kernel_sockaddr) = self.kernel_address(call, addr, addrlen)? else { return Ok(Action::PassToKernel) };
         let scratch_addr = self.node(call).clock.try_write_scratch(&kernel_sockaddr)?;
@@ -102,7 +98,7 @@ impl Engine {
     }
 
     /// Returns the registers for a send on a Unix socket, if its destination must be translated.
-    pub(super) fn translate_unix_destination(&mut self, call: &Call) -> Result<Option<Registers>, CallError> {
+    pub(super) fn translate_unix_destination(&mut self, call: &Call) -> CallResult<Option<Registers>> {
         let memory = call.memory();
         let (addr, addrlen) = match call.number {
             S::sendto => (call.args[4], call.args[5]),
@@ -127,7 +123,7 @@ impl Engine {
     }
 
     /// Rejects a `sendmmsg` that specifies destination addresses, because the engine does not translate them.
-    fn reject_sendmmsg_addresses(&mut self, call: &Call) -> Result<(), CallError> {
+    fn reject_sendmmsg_addresses(&mut self, call: &Call) -> CallResult<()> {
         let [_, msgvec, vlen, ..] = call.args;
         for index in 0..vlen.min(libc::UIO_MAXIOV as u64) {
             if call.memory().read_u64(msgvec + index * MsgHdrLayout::MMSGHDR_BYTES)? != 0 {
@@ -139,7 +135,7 @@ impl Engine {
     }
 
     /// Returns the address to give to the kernel, or `None` if the program's address needs no translation.
-    fn kernel_address(&mut self, call: &Call, addr: u64, addrlen: u64) -> Result<Option<Vec<u8>>, CallError> {
+    fn kernel_address(&mut self, call: &Call, addr: u64, addrlen: u64) -> CallResult<Option<Vec<u8>>> {
         let length = addrlen as u32 as usize;
         if !(AF_UNIX_BYTES.len()..=SOCKADDR_UN_BYTES).contains(&length) {
             return Ok(None);
@@ -163,7 +159,7 @@ impl Engine {
             return Ok(None);
         }
         let node = self.node(call);
-        let kernel_name = node.short_socket_path(&file.path()).map_err(|error| to_errno(&error))?;
+        let kernel_name = node.short_socket_path(&file.path()).map_err(to_errno)?;
         if AF_UNIX_BYTES.len() + kernel_name.len() >= SOCKADDR_UN_BYTES {
             return Err(Errno::ENAMETOOLONG.into());
         }
@@ -175,7 +171,7 @@ impl Engine {
 
     /// Runs a call that returns the address of a Unix socket. The kernel writes the address to the engine's scratch
     /// buffer, which is large enough to avoid truncation.
-    pub(super) fn receive_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(super) fn receive_unix_address(&mut self, call: &Call) -> CallResult {
         let (addr, _) = address_output_pointers(call)?;
         if addr == 0 {
             return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Restore));
@@ -193,12 +189,12 @@ impl Engine {
             S::recvfrom => (args[4], args[5]) = destination,
             _ => (args[1], args[2]) = destination,
         });
-        Ok(Action::PassToKernelThen(registers, ExitAction::Callback(copy_address_to_program)))
+        Ok(Action::with_callback(registers, copy_address_to_program))
     }
 }
 
 /// Translates the address that the kernel returned, and copies it to the program's buffer.
-fn copy_address_to_program(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn copy_address_to_program(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     if result < 0 {
         return Ok(result);
     }

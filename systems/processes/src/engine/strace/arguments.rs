@@ -5,13 +5,13 @@ use std::io;
 
 use nix::errno::Errno;
 use nix::libc;
-use nix::sys::signal::Signal;
 use syscalls::Sysno as S;
 
 use super::names::{self, constant, flags};
-use super::signatures::{Arg, signature};
+use super::signatures::Arg::{self, *};
+use super::signatures::signature;
 use super::structures;
-use crate::engine::memory::Memory;
+use crate::engine::Memory;
 
 /// The number of bytes that are printed of a buffer.
 const MAX_BUFFER_BYTES: u64 = 256;
@@ -71,22 +71,22 @@ impl Invocation {
     fn format_scalar(&self, arg: Arg, index: usize) -> Option<String> {
         let value = self.args[index];
         Some(match arg {
-            Arg::DirFd if value as i32 == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
-            Arg::Int | Arg::DirFd => (value as i32).to_string(),
-            Arg::Long => (value as i64).to_string(),
-            Arg::Size => value.to_string(),
-            Arg::Hex if value == 0 => "0".to_owned(),
-            Arg::Hex => format!("{value:#x}"),
-            Arg::Mode => format!("0{:02o}", value as u32),
-            Arg::Signal => signal_name(value as i32),
-            Arg::Constant(names) => constant(names, value as u32),
-            Arg::Flags(names) => flags(names, value as u32),
-            Arg::Combined(mask, constants, flag_names) => match (value as u32 & mask, value as u32 & !mask) {
+            DirFd if value as i32 == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
+            Int | DirFd => (value as i32).to_string(),
+            Long => (value as i64).to_string(),
+            Size => value.to_string(),
+            Hex if value == 0 => "0".to_owned(),
+            Hex => format!("{value:#x}"),
+            Mode => format!("0{:02o}", value as u32),
+            Signal => signal_name(value as i32),
+            Constant(names) => constant(names, value as u32),
+            Flags(names) => flags(names, value as u32),
+            Combined(mask, constants, flag_names) => match (value as u32 & mask, value as u32 & !mask) {
                 (low_bits, 0) => constant(constants, low_bits),
                 (0, high_bits) if names::find_name(constants, 0).is_none() => flags(flag_names, high_bits),
                 (low_bits, high_bits) => format!("{}|{}", constant(constants, low_bits), flags(flag_names, high_bits)),
             },
-            Arg::SocketOption => {
+            SocketOption => {
                 let options = match self.args[index - 1] as i32 {
                     libc::SOL_SOCKET => names::SOCKET_OPTIONS,
                     libc::SOL_TCP => names::TCP_OPTIONS,
@@ -108,38 +108,36 @@ impl Invocation {
             return Err(Errno::EFAULT);
         }
         match arg {
-            Arg::Path | Arg::PathOut => memory.read_c_string(address).map(|path| quote(&path)),
-            Arg::Buffer => buffer(memory, address, next),
-            Arg::BufferOut => buffer(memory, address, count.min(next)),
-            Arg::RandomOut => {
+            Path | PathOut => memory.read_c_string(address).map(|path| quote(&path)),
+            Buffer => buffer(memory, address, next),
+            BufferOut => buffer(memory, address, count.min(next)),
+            RandomOut => {
                 let bytes = memory.read_bytes(address, count.min(32) as usize)?;
                 let digits = bytes.iter().fold(String::new(), |digits, byte| digits + &format!("\\x{byte:02x}"));
                 Ok(format!("\"{digits}\"{}", if count > 32 { "..." } else { "" }))
             }
-            Arg::Iovecs => structures::iovecs(memory, address, next, u64::MAX),
-            Arg::IovecsOut => structures::iovecs(memory, address, next, count),
-            Arg::Message => structures::message(memory, address, u64::MAX),
-            Arg::MessageOut => structures::message(memory, address, count),
-            Arg::Address => structures::socket_address(memory, address, next as u32),
-            Arg::AddressOut => structures::socket_address(memory, address, memory.read_u32(next)?),
-            Arg::IntPointer | Arg::IntOut => Ok(format!("[{}]", memory.read_u32(address)? as i32)),
-            Arg::FdPairOut => Ok(format!("[{}, {}]", memory.read_u32(address)?, memory.read_u32(address + 4)?)),
-            Arg::Timespec | Arg::TimespecOut => structures::time(memory, address, "tv_nsec"),
-            Arg::Timeval => structures::time(memory, address, "tv_usec"),
-            Arg::SignalSet | Arg::SignalSetOut => memory.read_u64(address).map(structures::signal_set),
-            Arg::SignalAction | Arg::SignalActionOut => structures::signal_action(memory, address),
-            Arg::StatOut => structures::file_status(memory, "st", address + 24, address + 48),
-            Arg::StatxOut => structures::file_status(memory, "stx", address + 28, address + 40),
-            Arg::Limit | Arg::LimitOut => structures::resource_limit(memory, address),
-            Arg::WaitStatusOut if count > 0 => memory.read_u32(address).map(structures::wait_status),
-            Arg::Argv => structures::argv(memory, address),
-            Arg::Envp => Ok(format!("{address:#x} /* {} vars */", structures::string_pointers(memory, address).len())),
-            Arg::CloneArgs => Ok(format!("{{flags={}, ...}}", flags(names::CLONE_FLAGS, memory.read_u32(address)?))),
-            Arg::PollFds => structures::poll_fds(memory, address, next, false),
-            Arg::EpollEvent => structures::epoll_event(memory, address),
-            Arg::EpollEventsOut => {
-                structures::list(count, |index| structures::epoll_event(memory, address + 12 * index))
-            }
+            Iovecs => structures::iovecs(memory, address, next, u64::MAX),
+            IovecsOut => structures::iovecs(memory, address, next, count),
+            Message => structures::message(memory, address, u64::MAX),
+            MessageOut => structures::message(memory, address, count),
+            Address => structures::socket_address(memory, address, next as u32),
+            AddressOut => structures::socket_address(memory, address, memory.read_u32(next)?),
+            IntPointer | IntOut => Ok(format!("[{}]", memory.read_u32(address)? as i32)),
+            FdPairOut => Ok(format!("[{}, {}]", memory.read_u32(address)?, memory.read_u32(address + 4)?)),
+            Timespec | TimespecOut => structures::time(memory, address, "tv_nsec"),
+            Timeval => structures::time(memory, address, "tv_usec"),
+            SignalSet | SignalSetOut => memory.read_u64(address).map(structures::signal_set),
+            SignalAction | SignalActionOut => structures::signal_action(memory, address),
+            StatOut => structures::file_status(memory, "st", address + 24, address + 48),
+            StatxOut => structures::file_status(memory, "stx", address + 28, address + 40),
+            Limit | LimitOut => structures::resource_limit(memory, address),
+            WaitStatusOut if count > 0 => memory.read_u32(address).map(structures::wait_status),
+            Argv => structures::argv(memory, address),
+            Envp => Ok(format!("{address:#x} /* {} vars */", structures::string_pointers(memory, address).len())),
+            CloneArgs => Ok(format!("{{flags={}, ...}}", flags(names::CLONE_FLAGS, memory.read_u32(address)?))),
+            PollFds => structures::poll_fds(memory, address, next, false),
+            EpollEvent => structures::epoll_event(memory, address),
+            EpollEventsOut => structures::list(count, |index| structures::epoll_event(memory, address + 12 * index)),
             _ => Err(Errno::EINVAL),
         }
     }
@@ -173,7 +171,7 @@ pub(super) fn pointer(address: u64) -> String {
 }
 
 pub(super) fn signal_name(signal: i32) -> String {
-    match Signal::try_from(signal) {
+    match nix::sys::signal::Signal::try_from(signal) {
         Ok(signal) => signal.as_str().to_owned(),
         Err(_) if signal == 32 => "SIGRTMIN".to_owned(),
         Err(_) if (33..=64).contains(&signal) => format!("SIGRT_{}", signal - 32),

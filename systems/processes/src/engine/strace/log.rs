@@ -6,7 +6,7 @@ use std::io::{self, BufWriter, Write};
 use std::time::Duration;
 
 use super::arguments::Invocation;
-use crate::engine::tasks::ThreadId;
+use crate::engine::ThreadId;
 
 /// The size at which a log is cut off.
 const MAX_LOG_BYTES: u64 = 4 << 30;

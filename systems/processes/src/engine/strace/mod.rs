@@ -11,6 +11,7 @@
 //! | `signatures` | Lists the argument types of each system call |
 //! | `arguments`, `structures` | Format arguments and results |
 //! | `names` | Lists the names of flags and constants |
+#![allow(clippy::enum_glob_use, reason = "the tables use most variants")]
 
 mod arguments;
 mod log;
@@ -28,24 +29,19 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
-use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, Registers, SYSCALL_INSTRUCTION};
+use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL_INSTRUCTION};
+use crate::engine::delivery::ERESTARTNOINTR;
 use crate::engine::direct_calls::is_in_fast_half;
-use crate::engine::memory::Memory;
 use crate::engine::sys::{self, Exit, ResumeMode, StopReason};
-use crate::engine::tasks::{Process, Thread, ThreadId};
 use crate::engine::turn::ignore_esrch;
-use crate::program::{NodeId, Program};
+use crate::engine::{Engine, Memory, Process, Registers, Thread, ThreadId};
+use crate::{Error, NodeId, Program};
 use arguments::{Invocation, quote, signal_name};
 use log::{LinePrefix, SyscallLog};
 
 /// The values of `PTRACE_GETEVENTMSG` at the entry and the exit of a system call, since Linux 5.3.
 const ENTRY_MESSAGE: libc::c_long = 1;
 const EXIT_MESSAGE: libc::c_long = 2;
-
-/// The kernel's code for a call that is restarted after a signal handler.
-const ERESTARTNOINTR: i64 = 513;
 
 /// The address of the flag that makes the stub for `epoll_wait` repeat an empty poll through the engine.
 const QUEUED_INPUT_FLAG_ADDRESS: u64 = CLOCK_PAGE_ADDRESS + 36;
@@ -72,7 +68,7 @@ impl Engine {
     /// Returns the mode with which to resume a thread in place of `mode`. Follow it with [`Engine::wait_and_log`].
     pub(super) fn logging_resume_mode(&mut self, id: ThreadId, mode: ResumeMode) -> ResumeMode {
         let is_observed = mode == ResumeMode::Continue && self.is_logged(id);
-        self.syscall_logs.observed_tid = is_observed.then(|| self.tasks.threads[&id].tid);
+        self.syscall_logs.observed_tid = is_observed.then(|| self.tasks[id].tid);
         if is_observed { ResumeMode::UntilSyscallExit } else { mode }
     }
 
@@ -114,7 +110,7 @@ impl Engine {
             return;
         }
         let Some(registers) = self.registers_if_logged(id) else { return };
-        let Thread { tid, resume_signal: signal, entry_registers, .. } = self.tasks.threads[&id];
+        let Thread { tid, resume_signal: signal, entry_registers, .. } = self.tasks[id];
         // The engine makes a thread repeat a call to continue a long write, or to retry a lock.
         let is_repeating =
             registers.orig_rax == u64::MAX && registers.rip + SYSCALL_INSTRUCTION.len() as u64 == entry_registers.rip;
@@ -137,7 +133,7 @@ impl Engine {
     pub(super) fn log_single_step(&mut self, id: ThreadId) {
         if let Some(registers) = self.registers_if_logged(id).filter(|registers| registers.orig_rax != u64::MAX) {
             self.log_entry(id, &registers);
-            if !is_provisional_poll(self.tasks.threads[&id].tid, &registers) {
+            if !is_provisional_poll(self.tasks[id].tid, &registers) {
                 self.log_result(id, registers.rax as i64);
             }
         }
@@ -182,7 +178,7 @@ impl Engine {
         if is_in_clock_code && number == libc::SYS_sched_yield as u64 {
             return;
         }
-        let memory = Memory(self.tasks.threads[&id].tid);
+        let memory = Memory(self.tasks[id].tid);
         if is_direct_poll(registers) {
             args[3] = original_poll_timeout(memory, registers);
         }
@@ -205,12 +201,12 @@ impl Engine {
     }
 
     fn registers_if_logged(&self, id: ThreadId) -> Option<Registers> {
-        self.is_logged(id).then(|| ptrace::getregs(self.tasks.threads[&id].tid).ok())?
+        self.is_logged(id).then(|| ptrace::getregs(self.tasks[id].tid).ok())?
     }
 
     /// Returns the log of a thread's node, and the prefix for a line about the thread.
     fn log_of(&mut self, id: ThreadId) -> Option<(&mut SyscallLog, LinePrefix)> {
-        let thread = self.is_logged(id).then(|| &self.tasks.threads[&id])?;
+        let thread = self.is_logged(id).then(|| &self.tasks[id])?;
         let (node, prefix) = (thread.node, self.line_prefix(thread.node, thread.virtual_tid));
         Some((self.syscall_logs.by_node.get_mut(&node)?, prefix))
     }

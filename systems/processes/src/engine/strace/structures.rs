@@ -7,7 +7,7 @@ use nix::libc;
 
 use super::arguments::{buffer, pointer, quote, signal_name};
 use super::names::{self, constant, find_name, flags};
-use crate::engine::memory::Memory;
+use crate::engine::Memory;
 
 /// The number of elements that are printed of an array.
 const MAX_ELEMENTS: u64 = 32;

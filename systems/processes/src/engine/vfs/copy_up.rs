@@ -9,6 +9,7 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::Path;
 
+use self::Access::{Create, Modify, Move, Read, RemoveDirectory, Replace, Unlink, Watch, Write};
 use nix::errno::Errno;
 use nix::unistd::{AccessFlags, access};
 
@@ -64,13 +65,13 @@ impl FileSystem {
             (MountKind::Node | MountKind::Volume, _) if file.logical_path.parent() != Some(Path::new("/")) => {
                 return Ok(file);
             }
-            (MountKind::Shared, _) | (MountKind::Kernel, Access::Read | Access::Watch) => return Ok(file),
-            (_, Access::Create) if file.entry.file_type.is_some() => return Err(Errno::EEXIST),
+            (MountKind::Shared, _) | (MountKind::Kernel, Read | Watch) => return Ok(file),
+            (_, Create) if file.entry.file_type.is_some() => return Err(Errno::EEXIST),
             (MountKind::Kernel, _) if self.is_process_file(&file.logical_path) => return Ok(file),
             (MountKind::Kernel, _) if file.entry.file_type.is_none() => return Err(Errno::ENOENT),
             (MountKind::Kernel, _) => return Err(Errno::EACCES),
-            (_, Access::Read) if is_unreadable_host_directory(&file) => Access::Modify,
-            (_, Access::Read) => return Ok(file),
+            (_, Read) if is_unreadable_host_directory(&file) => Modify,
+            (_, Read) => return Ok(file),
             (_, access) => access,
         };
         if !self.copy_up_for_access(&file, access, copies)? {
@@ -89,15 +90,15 @@ impl FileSystem {
     ) -> Result<bool, Errno> {
         let ResolvedPath { logical_path, entry, .. } = file;
         let Some(file_type) = entry.file_type else {
-            if matches!(access, Access::Write | Access::Create | Access::Replace) {
+            if matches!(access, Write | Create | Replace) {
                 self.copy_parent(logical_path, copies)?;
             }
             return Ok(true);
         };
-        let removes_name = matches!(access, Access::RemoveDirectory | Access::Move | Access::Replace);
+        let removes_name = matches!(access, RemoveDirectory | Move | Replace);
         if file_type.is_dir() && removes_name && (self.is_pinned_directory(logical_path) || file.suffix.ends_with(b"."))
         {
-            return Err(if access == Access::RemoveDirectory && !self.is_pinned_directory(logical_path) {
+            return Err(if access == RemoveDirectory && !self.is_pinned_directory(logical_path) {
                 Errno::EINVAL
             } else {
                 Errno::EBUSY
@@ -107,20 +108,18 @@ impl FileSystem {
             return Ok(false);
         }
         let result = match access {
-            Access::Write | Access::Unlink if file_type.is_dir() => return Err(Errno::EISDIR),
-            Access::Write if file_type.is_symlink() => return Err(Errno::ELOOP),
-            Access::RemoveDirectory if !file_type.is_dir() => return Err(Errno::ENOTDIR),
-            Access::RemoveDirectory | Access::Replace
-                if file_type.is_dir() && !self.is_directory_empty(logical_path, *entry)? =>
-            {
+            Write | Unlink if file_type.is_dir() => return Err(Errno::EISDIR),
+            Write if file_type.is_symlink() => return Err(Errno::ELOOP),
+            RemoveDirectory if !file_type.is_dir() => return Err(Errno::ENOTDIR),
+            RemoveDirectory | Replace if file_type.is_dir() && !self.is_directory_empty(logical_path, *entry)? => {
                 return Err(Errno::ENOTEMPTY);
             }
-            Access::Modify | Access::Watch if file_type.is_dir() => self.copy_directory(logical_path, copies),
+            Modify | Watch if file_type.is_dir() => self.copy_directory(logical_path, copies),
             _ if file_type.is_dir() || file_type.is_file() || file_type.is_symlink() => {
                 self.copy_parent(logical_path, copies).and_then(|()| self.copy_and_detach(logical_path, access, copies))
             }
             // The caller decides which devices may be opened.
-            Access::Write | Access::Watch => return Ok(false),
+            Write | Watch => return Ok(false),
             _ => Err(Errno::EPERM),
         };
         result.map(|()| true)
@@ -135,7 +134,7 @@ impl FileSystem {
     }
 
     fn is_directory_empty(&self, logical_path: &Path, entry: LookupEntry) -> Result<bool, Errno> {
-        Ok(self.list_merged(logical_path, entry).map_err(|error| to_errno(&error))?.is_empty())
+        Ok(self.list_merged(logical_path, entry).map_err(to_errno)?.is_empty())
     }
 
     pub(super) fn copy_parent(&self, logical_path: &Path, copies: &mut CopiedFiles) -> Result<(), Errno> {
@@ -150,7 +149,7 @@ impl FileSystem {
         }
         if entry.layer == Layer::Host {
             self.copy_parent(logical_path, copies)?;
-            self.copy_entry(logical_path, Access::Modify, copies).map_err(|error| to_errno(&error))?;
+            self.copy_entry(logical_path, Modify, copies).map_err(to_errno)?;
         }
         Ok(())
     }
@@ -163,10 +162,10 @@ impl FileSystem {
             return Ok(());
         }
         if entry.layer == Layer::Host {
-            self.copy_entry(logical_path, access, copies).map_err(|error| to_errno(&error))?;
+            self.copy_entry(logical_path, access, copies).map_err(to_errno)?;
         }
         if entry.is_directory() {
-            let children = self.list_merged(logical_path, entry).map_err(|error| to_errno(&error))?;
+            let children = self.list_merged(logical_path, entry).map_err(to_errno)?;
             children.keys().try_for_each(|name| self.copy_and_detach(&logical_path.join(name), access, copies))?;
         }
         self.detached_paths.insert(logical_path.to_owned());
@@ -186,7 +185,7 @@ impl FileSystem {
                 (File::open(&target_path)?, 0o700)
             } else if original_metadata.is_file() {
                 copies.budget_bytes = copies.budget_bytes.checked_sub(original_metadata.len()).ok_or(Errno::EDQUOT)?;
-                (copy_content(logical_path, &target_path)?, if access == Access::Write { 0o600 } else { 0o400 })
+                (copy_content(logical_path, &target_path)?, if access == Write { 0o600 } else { 0o400 })
             } else {
                 return Err(Errno::EPERM.into());
             };

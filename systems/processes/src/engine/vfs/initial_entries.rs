@@ -13,7 +13,7 @@ use nix::errno::Errno;
 use super::shared_volumes::VOLUMES_MOUNT_POINT;
 use super::{Access, Caller, CopiedFiles, FileSystem, FinalLink, Layer, MountKind, ResolvedPath, path_contains};
 use crate::engine::Engine;
-use crate::program::{InitialEntry, NodeId, Program};
+use crate::{InitialEntry, NodeId, Program};
 
 /// The directories that programs cannot do without. A link adds entries to such a directory instead of replacing it.
 const SYSTEM_DIRECTORIES: [&str; 19] = [
@@ -130,8 +130,7 @@ impl FileSystem {
         if existing.file_type().is_some() && existing.logical_path == source.logical_path {
             return Ok(());
         }
-        let is_directory = |file: &ResolvedPath| file.file_type().is_some_and(|file_type| file_type.is_dir());
-        let must_stay = is_directory(&existing)
+        let must_stay = existing.is_directory()
             && (self.is_pinned_directory(&existing.logical_path)
                 || path_contains(&existing.logical_path, &source.logical_path)
                 || SYSTEM_DIRECTORIES.iter().any(|system| path_contains(&existing.logical_path, Path::new(system))));
@@ -142,7 +141,7 @@ impl FileSystem {
         if !must_stay || is_private_link {
             return symlink(target, self.clear_path(path, copies)?);
         }
-        if !is_directory(&source) {
+        if !source.is_directory() {
             return Err(Errno::EISDIR.into());
         }
         for name in self.list_merged(&source.logical_path, source.entry)?.into_keys() {

@@ -1,9 +1,9 @@
 //! Tells the engine's caller where the files that a node has written are stored.
 
 use super::{Layer, MountKind};
+use crate::NodeId;
 use crate::engine::Engine;
 use crate::exec::FileLayer;
-use crate::program::NodeId;
 
 impl Engine {
     /// Returns the host directories that store the files on a node's disk.

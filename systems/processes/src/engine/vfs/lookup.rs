@@ -7,6 +7,8 @@ use std::io;
 use std::os::unix::fs::{DirEntryExt, FileTypeExt};
 use std::path::Path;
 
+use self::HostLookup::{Found, Hidden, Missing};
+
 use super::{FileSystem, Layer, Mount, MountKind, NODE_DIR, SYSTEM_DIR, path_contains};
 
 /// The result of looking up a logical path.
@@ -56,7 +58,7 @@ impl FileSystem {
             match self.real_path(logical_path, Layer::Private).symlink_metadata() {
                 Ok(metadata) => {
                     let is_merged = metadata.is_dir()
-                        && matches!(self.lookup_on_host(logical_path, mount), HostLookup::Found(file_type) if file_type.is_dir());
+                        && matches!(self.lookup_on_host(logical_path, mount), Found(file_type) if file_type.is_dir());
                     return LookupEntry { file_type: Some(metadata.file_type()), layer: Layer::Private, is_merged };
                 }
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -65,39 +67,35 @@ impl FileSystem {
             }
         }
         match self.lookup_on_host(logical_path, mount) {
-            HostLookup::Found(file_type) => new_entry(Some(file_type), Layer::Host),
-            HostLookup::Missing if mount.private_dir.is_none() || mount.kind == MountKind::Root => {
-                new_entry(None, Layer::Host)
-            }
-            HostLookup::Missing | HostLookup::Hidden => new_entry(None, Layer::Private),
+            Found(file_type) => new_entry(Some(file_type), Layer::Host),
+            Missing if mount.private_dir.is_none() || mount.kind == MountKind::Root => new_entry(None, Layer::Host),
+            Missing | Hidden => new_entry(None, Layer::Private),
         }
     }
 
     fn lookup_on_host(&self, logical_path: &Path, mount: &Mount) -> HostLookup {
         if mount.private_dir.is_none() {
-            return logical_path
-                .symlink_metadata()
-                .map_or(HostLookup::Missing, |metadata| HostLookup::Found(metadata.file_type()));
+            return logical_path.symlink_metadata().map_or(Missing, |metadata| Found(metadata.file_type()));
         }
         let is_detached =
             !self.detached_paths.is_empty() && logical_path.ancestors().any(|path| self.detached_paths.contains(path));
         if matches!(mount.kind, MountKind::Node | MountKind::Volume) || is_detached {
-            return HostLookup::Hidden;
+            return Hidden;
         }
         if let Some(&file_type) = self.host_file_types.borrow().get(logical_path.as_os_str()) {
-            return HostLookup::Found(file_type);
+            return Found(file_type);
         }
         match logical_path.symlink_metadata().map(|metadata| metadata.file_type()) {
-            Ok(file_type) if self.is_hidden(logical_path, file_type, mount) => HostLookup::Hidden,
+            Ok(file_type) if self.is_hidden(logical_path, file_type, mount) => Hidden,
             Ok(file_type) => {
                 if file_type.is_dir() || file_type.is_symlink() {
                     self.host_file_types.borrow_mut().insert(logical_path.into(), file_type);
                 }
-                HostLookup::Found(file_type)
+                Found(file_type)
             }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => HostLookup::Missing,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Missing,
             // A directory that the user cannot read looks empty, so that a server can still create its files there.
-            Err(_) => HostLookup::Hidden,
+            Err(_) => Hidden,
         }
     }
 

@@ -43,9 +43,10 @@ use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 
+use crate::{PROJECT_DIRECTORY, Program};
+
 pub(crate) use self::copy_up::{Access, CopiedFiles};
 pub(crate) use self::resolve::{Caller, FinalLink, ResolvedPath};
-use crate::program::{PROJECT_DIRECTORY, Program};
 
 /// The path at which programs see their node's directory.
 pub(crate) const NODE_DIR: &str = "/node";
@@ -97,7 +98,7 @@ struct Mount {
     private_dir: Option<PathBuf>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct FileSystem {
     cluster_dir: PathBuf,
     node_name: OsString,
@@ -107,7 +108,7 @@ pub(crate) struct FileSystem {
     project_dir: Option<PathBuf>,
     /// Logical paths that were copied up completely. The host layer is ignored at and below them, so deleting or
     /// renaming the private copy needs no whiteout, and a power loss can undo it like any other change.
-    detached_paths: BTreeSet<PathBuf>,
+    pub(crate) detached_paths: BTreeSet<PathBuf>,
     /// The host's directories and symbolic links that were looked up. They are assumed not to change during a run.
     host_file_types: RefCell<BTreeMap<OsString, FileType>>,
     /// Whether the node sees the same project in every checkout. See `project_files`.
@@ -126,16 +127,8 @@ impl FileSystem {
             ("/proc", MountKind::Kernel, None),
             ("/sys", MountKind::Kernel, None),
         ];
-        let mut files = FileSystem {
-            cluster_dir: cluster.to_owned(),
-            node_name: node_name.into(),
-            mounts: Vec::new(),
-            project_dir: None,
-            detached_paths: BTreeSet::new(),
-            host_file_types: RefCell::default(),
-            hides_host_details: false,
-            package_roots: RefCell::default(),
-        };
+        let mut files =
+            FileSystem { cluster_dir: cluster.to_owned(), node_name: node_name.into(), ..FileSystem::default() };
         for (mount_point, kind, private_dir) in layered_mounts.into_iter().chain(other_mounts) {
             private_dir.iter().try_for_each(fs::create_dir_all)?;
             files.add_mount(Mount { target: mount_point.into(), kind, private_dir });
@@ -188,16 +181,6 @@ impl FileSystem {
         let mut detached_paths = std::mem::take(&mut self.detached_paths);
         detached_paths.retain(|logical_path| self.mount_kind(logical_path) != kind);
         self.detached_paths = detached_paths;
-    }
-
-    /// Returns the logical paths at and below which the host's files are hidden.
-    pub(crate) fn detached_paths(&self) -> impl Iterator<Item = &Path> {
-        self.detached_paths.iter().map(PathBuf::as_path)
-    }
-
-    /// Hides the host's files at and below a logical path.
-    pub(crate) fn detach(&mut self, logical_path: &Path) {
-        self.detached_paths.insert(logical_path.to_owned());
     }
 
     fn real_path(&self, logical_path: &Path, layer: Layer) -> PathBuf {
@@ -254,6 +237,6 @@ fn canonical_directory(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// Converts an error of the standard library to the error number that a program receives.
-pub(crate) fn to_errno(error: &io::Error) -> Errno {
-    error.raw_os_error().map_or(Errno::EIO, Errno::from_raw)
+pub(crate) fn to_errno(error: io::Error) -> Errno {
+    error.try_into().unwrap_or(Errno::EIO)
 }

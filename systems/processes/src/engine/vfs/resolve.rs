@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 
 use super::lookup::LookupEntry;
 use super::{FileSystem, Layer, MountKind, path_contains};
-use crate::program::PROJECT_DIRECTORY;
+use crate::PROJECT_DIRECTORY;
 
 /// The maximum number of symbolic links in one path, as in Linux.
 const MAX_SYMLINKS: u32 = 40;
@@ -91,6 +91,10 @@ impl ResolvedPath {
 
     pub(crate) fn is_regular_file(&self) -> bool {
         self.file_type().is_some_and(|file_type| file_type.is_file())
+    }
+
+    pub(crate) fn is_directory(&self) -> bool {
+        self.file_type().is_some_and(|file_type| file_type.is_dir())
     }
 
     pub(crate) fn layer(&self) -> Layer {
@@ -184,15 +188,15 @@ impl PathWalker<'_> {
     fn finish(self, ends_with_dots: bool) -> ResolvedPath {
         let PathWalker {
             files,
-            logical_path: logical,
+            logical_path,
             entry,
             kernel_layer,
             pending_components: pending,
             has_trailing_slash,
             ..
         } = self;
-        let mut entry = entry.unwrap_or_else(|| files.lookup(&logical, None));
-        if logical.parent().is_none() {
+        let mut entry = entry.unwrap_or_else(|| files.lookup(&logical_path, None));
+        if logical_path.parent().is_none() {
             // The private root always exists, but programs should see the owner and the permissions of the host's root.
             entry.layer = Layer::Host;
         }
@@ -202,9 +206,9 @@ impl PathWalker<'_> {
         } else if has_trailing_slash {
             suffix.push(b'/');
         }
-        let is_blocked = !pending.is_empty() || ends_with_dots && !entry.is_directory();
-        let real_path = files.real_path(&logical, entry.layer);
-        ResolvedPath { logical_path: logical, entry, real_path, suffix, is_incomplete: is_blocked, kernel_layer }
+        let is_incomplete = !pending.is_empty() || ends_with_dots && !entry.is_directory();
+        let real_path = files.real_path(&logical_path, entry.layer);
+        ResolvedPath { logical_path, entry, real_path, suffix, is_incomplete, kernel_layer }
     }
 
     /// Puts the components of a path in front of the remaining components.
@@ -305,7 +309,7 @@ impl PathWalker<'_> {
             return Err(Errno::ELOOP);
         }
         let target = fs::read_link(self.files.real_path(&self.logical_path, link.layer));
-        let target = target.map_err(|error| super::to_errno(&error))?;
+        let target = target.map_err(super::to_errno)?;
         self.kernel_layer = self.kernel_layer.filter(|&layer| layer == link.layer);
         if self.files.is_process_file(&self.logical_path) {
             return self.follow_magic_link(&target);

@@ -3,16 +3,15 @@
 //! All volumes are below one mount point, whose private layer is the same for every node that uses a volume. That layer
 //! is not part of any node's disk, so storage faults do not affect it.
 
-use std::os::unix::fs::{MetadataExt, symlink};
+use std::os::unix::fs::symlink;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use nix::errno::Errno;
 
 use super::{FinalLink, Mount, MountKind, SYSTEM_DIR};
-use crate::engine::Engine;
-use crate::engine::node::Node;
-use crate::program::NodeId;
+use crate::NodeId;
+use crate::engine::{Engine, Node};
 
 /// The path at which programs see the volumes.
 pub(super) const VOLUMES_MOUNT_POINT: &str = "/netsplit-volumes";
@@ -77,8 +76,7 @@ impl Node {
     }
 
     fn record_initial_volume_entry(&mut self, real_path: &Path) -> io::Result<()> {
-        let (metadata, start_date) = (real_path.symlink_metadata()?, self.disk.inodes.start_date);
-        self.disk.inodes.record_created_in_volume(metadata.dev(), metadata.ino(), start_date);
+        self.disk.inodes.record_created_in_volume(&real_path.symlink_metadata()?, self.disk.inodes.start_date);
         Ok(())
     }
 

@@ -30,7 +30,7 @@ impl Link {
     }
 
     /// Creates links at `node`, and waits until every node should have them.
-    pub(super) fn replicated<'c, const N: usize>(timeline: &mut Timeline<'c>, node: &'c str) -> [Link; N] {
+    pub(super) fn replicated<const N: usize>(timeline: &mut Timeline<'_>, node: &str) -> [Link; N] {
         let links = std::array::from_fn(|_| Link::unused(timeline));
         for link in &links {
             link.create(timeline, node);
@@ -41,32 +41,30 @@ impl Link {
         links
     }
 
-    pub(super) fn create<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
+    pub(super) fn create(&self, timeline: &mut Timeline<'_>, node: &str) {
         timeline.send(node, Op::on(&self.code, "create", &[&self.initial_url]));
     }
 
-    pub(super) fn read<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
+    pub(super) fn read(&self, timeline: &mut Timeline<'_>, node: &str) {
         timeline.send(node, Op::on(&self.code, "read", &[]));
     }
 
-    pub(super) fn claim<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
-        let url = self.unique_url();
-        timeline.send(node, Op::on(&self.code, "claim", &[&url]));
+    pub(super) fn claim(&self, timeline: &mut Timeline<'_>, node: &str) {
+        timeline.send(node, Op::on(&self.code, "claim", &[&self.unique_url()]));
     }
 
-    pub(super) fn update<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
-        let url = self.unique_url();
-        timeline.send(node, Op::on(&self.code, "write", &[&url]));
+    pub(super) fn update(&self, timeline: &mut Timeline<'_>, node: &str) {
+        timeline.send(node, Op::on(&self.code, "write", &[&self.unique_url()]));
     }
 
     /// Sends an update whose record is too long for one sector, so that a power loss can tear it.
-    pub(super) fn update_with_long_url<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
+    pub(super) fn update_with_long_url(&self, timeline: &mut Timeline<'_>, node: &str) {
         let url = format!("{}/{}", self.unique_url(), "x".repeat(SECTOR_BYTES));
         timeline.send(node, Op::on(&self.code, "write", &[&url]));
     }
 
     /// Sends an update whose URL contains characters that a log format might use to separate its fields.
-    pub(super) fn update_with_punctuation<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
+    pub(super) fn update_with_punctuation(&self, timeline: &mut Timeline<'_>, node: &str) {
         let url = format!("{}?q=a,b;c", self.unique_url());
         timeline.send(node, Op::on(&self.code, "write", &[&url]));
     }

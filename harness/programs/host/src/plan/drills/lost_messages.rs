@@ -42,12 +42,12 @@ pub(super) fn plan_partial_writes(timeline: &mut Timeline<'_>) {
 }
 
 /// Leaves writes only on `holder`, reads them from a majority with `holder`, and then from the majority without it.
-fn read_partial_write<'c>(
-    timeline: &mut Timeline<'c>,
-    roles: [&'c str; 3],
-    writer: &'c str,
-    reader: &'c str,
-    first_read: fn(&Link, &mut Timeline<'c>, &'c str),
+fn read_partial_write(
+    timeline: &mut Timeline<'_>,
+    roles: [&str; 3],
+    writer: &str,
+    reader: &str,
+    first_read: fn(&Link, &mut Timeline<'_>, &str),
 ) {
     let [holder, peer, outsider] = roles;
     let links: Links = Link::replicated(timeline, writer);
@@ -59,7 +59,7 @@ fn read_partial_write<'c>(
         stagger(timeline, &links, |link, timeline| link.update(timeline, writer));
         timeline.during(timeline.drop_messages_to(peer), |timeline| timeline.wait(BACKOFF_MS));
 
-        let read_links = |timeline: &mut Timeline<'c>| {
+        let read_links = |timeline: &mut Timeline<'_>| {
             for link in &links {
                 first_read(link, timeline, reader);
             }
@@ -89,7 +89,7 @@ pub(super) fn plan_lost_replies(timeline: &mut Timeline<'_>) {
 }
 
 /// Another client reads and replaces a write whose reply was lost. A retry would bring the old value back.
-fn overwrite_before_retry<'c>(timeline: &mut Timeline<'c>, [a, b, c]: [&'c str; 3]) {
+fn overwrite_before_retry(timeline: &mut Timeline<'_>, [a, b, c]: [&str; 3]) {
     let links: Links = Link::replicated(timeline, a);
 
     timeline.during(Fault::Slow { hosts: targets(&[a]), delay: Delay::Constant(LATENCY_MS - 5) }, |timeline| {
@@ -136,7 +136,7 @@ fn contend_on_lossy_links(timeline: &mut Timeline<'_>) {
     });
 }
 
-fn stagger<'c>(timeline: &mut Timeline<'c>, links: &Links, send: impl Fn(&Link, &mut Timeline<'c>)) {
+fn stagger(timeline: &mut Timeline<'_>, links: &Links, send: impl Fn(&Link, &mut Timeline<'_>)) {
     for link in links {
         send(link, timeline);
         timeline.wait(LATENCY_MS);

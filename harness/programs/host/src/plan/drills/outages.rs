@@ -37,7 +37,7 @@ pub(super) fn wait_after_partition(timeline: &mut Timeline<'_>, partition_ms: u6
     timeline.wait(partition_ms + REACTION_MS);
 }
 
-fn send_load<'c>(timeline: &mut Timeline<'c>, links: &[Link], nodes: &[&'c str]) {
+fn send_load(timeline: &mut Timeline<'_>, links: &[Link], nodes: &[&str]) {
     timeline.wait(REACTION_MS);
 
     for _ in 0..MIN_FAILURES {

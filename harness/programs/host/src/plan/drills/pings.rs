@@ -107,14 +107,14 @@ fn isolate_each_node(timeline: &mut Timeline<'_>) {
 }
 
 /// Cuts the power during a sync. The node must not have acknowledged that ping.
-fn ping_across_restart<'c>(timeline: &mut Timeline<'c>, node: &'c str) {
+fn ping_across_restart(timeline: &mut Timeline<'_>, node: &str) {
     send_bursts(timeline, node, 1);
     timeline.during(slow_disks(&[node]), |timeline| ping_and_watch(timeline, node, node, 1));
     timeline.restart(&[node], 500);
     ping_and_watch(timeline, node, node, 3);
 }
 
-fn send_bursts<'c>(timeline: &mut Timeline<'c>, node: &'c str, count: usize) {
+fn send_bursts(timeline: &mut Timeline<'_>, node: &str, count: usize) {
     for _ in 0..count {
         read(timeline, node, node);
         for _ in 0..4 {
@@ -127,7 +127,7 @@ fn send_bursts<'c>(timeline: &mut Timeline<'c>, node: &'c str, count: usize) {
 }
 
 /// Reads often, because the next message repairs a count that has decreased.
-fn ping_and_watch<'c>(timeline: &mut Timeline<'c>, producer: &'c str, consumer: &'c str, count: usize) {
+fn ping_and_watch(timeline: &mut Timeline<'_>, producer: &str, consumer: &str, count: usize) {
     for _ in 0..count {
         ping(timeline, producer);
         for _ in 0..2 {
@@ -137,10 +137,10 @@ fn ping_and_watch<'c>(timeline: &mut Timeline<'c>, producer: &'c str, consumer: 
     }
 }
 
-fn ping<'c>(timeline: &mut Timeline<'c>, node: &'c str) {
+fn ping(timeline: &mut Timeline<'_>, node: &str) {
     timeline.send(node, Op::on(node, "add", &[]));
 }
 
-fn read<'c>(timeline: &mut Timeline<'c>, consumer: &'c str, producer: &str) {
+fn read(timeline: &mut Timeline<'_>, consumer: &str, producer: &str) {
     timeline.send(consumer, Op::on(producer, "read", &[]));
 }

@@ -49,19 +49,14 @@ pub(super) fn race_threads(timeline: &mut Timeline<'_>, rounds: usize) {
     }
 }
 
-fn race_for_alias<'c>(timeline: &mut Timeline<'c>, writers: [&'c str; 3]) {
+fn race_for_alias(timeline: &mut Timeline<'_>, writers: [&str; 3]) {
     if timeline.has_aliases() {
         let alias = Link::unused_alias(timeline);
         race(timeline, &alias, writers, Link::claim);
     }
 }
 
-fn race<'c>(
-    timeline: &mut Timeline<'c>,
-    link: &Link,
-    writers: [&'c str; 3],
-    write: fn(&Link, &mut Timeline<'c>, &'c str),
-) {
+fn race(timeline: &mut Timeline<'_>, link: &Link, writers: [&str; 3], write: fn(&Link, &mut Timeline<'_>, &str)) {
     for node in writers {
         write(link, timeline, node);
     }

@@ -31,7 +31,7 @@ pub(super) fn plan_rewrites(timeline: &mut Timeline<'_>) {
 }
 
 /// Raises the version of `link` above any counter that starts again from zero.
-fn update_repeatedly<'c>(timeline: &mut Timeline<'c>, link: &Link, node: &'c str) {
+fn update_repeatedly(timeline: &mut Timeline<'_>, link: &Link, node: &str) {
     for _ in 0..4 {
         link.update(timeline, node);
         timeline.wait(REQUEST_MS);

@@ -57,12 +57,12 @@ pub(super) struct Interruptions {
 }
 
 #[derive(Default)]
-struct Client<'c> {
+struct Client {
     script: Script,
     idle_from_ms: u64,
-    connected_nodes: BTreeSet<&'c str>,
+    connected_nodes: BTreeSet<String>,
     /// The nodes that restarted after the client connected. The client's next request to such a node would fail.
-    broken_connections: BTreeSet<&'c str>,
+    broken_connections: BTreeSet<String>,
 }
 
 /// A plan under construction. Sending a request does not advance its time.
@@ -76,7 +76,7 @@ pub(super) struct Timeline<'c> {
     case: &'c Case,
     now_ms: u64,
     last_number: usize,
-    clients: Vec<Client<'c>>,
+    clients: Vec<Client>,
     schedule: Schedule,
 }
 
@@ -144,7 +144,7 @@ impl<'c> Timeline<'c> {
     }
 
     /// Sends a request from an idle client. A client with an open connection is preferred, because it has no delay.
-    pub(super) fn send(&mut self, node: &'c str, op: Op) {
+    pub(super) fn send(&mut self, node: &str, op: Op) {
         let usable_clients = (0..self.clients.len()).filter(|index| {
             let client = &self.clients[*index];
             client.idle_from_ms <= self.now_ms && !client.broken_connections.contains(node)
@@ -157,7 +157,7 @@ impl<'c> Timeline<'c> {
 
         let client = &mut self.clients[index];
         client.script.push(PlannedOp { at_ms: self.now_ms, node: node.to_owned(), op });
-        client.connected_nodes.insert(node);
+        client.connected_nodes.insert(node.to_owned());
         client.idle_from_ms = self.now_ms + SLOW_REQUEST_MS;
     }
 
@@ -172,7 +172,7 @@ impl<'c> Timeline<'c> {
     }
 
     /// Cuts the power of `hosts` and waits until they serve again. Real-time mode crashes them instead.
-    pub(super) fn restart(&mut self, hosts: &[&'c str], torn_permille: u16) {
+    pub(super) fn restart(&mut self, hosts: &[&str], torn_permille: u16) {
         self.cut_power(hosts, torn_permille);
         self.wait_for_startup(hosts);
     }
@@ -181,7 +181,7 @@ impl<'c> Timeline<'c> {
     /// them, and restarts the node only once.
     ///
     /// The node's latest writes must follow its previous start. Otherwise that start has already compacted them.
-    pub(super) fn restart_and_interrupt_recovery(&mut self, node: &'c str, interruptions: Interruptions) {
+    pub(super) fn restart_and_interrupt_recovery(&mut self, node: &str, interruptions: Interruptions) {
         let slow_disk = slow_disks(&[node]);
         if !self.supports(&slow_disk) {
             return self.restart(&[node], ONLY_TRUNCATION_PERMILLE);
@@ -216,7 +216,7 @@ impl<'c> Timeline<'c> {
     }
 
     /// Kills `node` while it stores the write that `send` starts, usually between a truncation and the next write.
-    pub(super) fn crash_during_write(&mut self, node: &'c str, send: impl FnOnce(&mut Self)) {
+    pub(super) fn crash_during_write(&mut self, node: &str, send: impl FnOnce(&mut Self)) {
         self.schedule_crash_at_file_operation(node, REQUEST_MS);
         send(self);
 
@@ -225,9 +225,10 @@ impl<'c> Timeline<'c> {
     }
 
     /// Waits until `hosts`, which have just been started again, serve requests.
-    pub(super) fn wait_for_startup(&mut self, hosts: &[&'c str]) {
+    pub(super) fn wait_for_startup(&mut self, hosts: &[&str]) {
         for client in &mut self.clients {
-            client.broken_connections.extend(hosts.iter().filter(|host| client.connected_nodes.contains(*host)));
+            let broken_nodes = client.connected_nodes.iter().filter(|node| hosts.contains(&node.as_str()));
+            client.broken_connections.extend(broken_nodes.cloned());
         }
         self.wait(STARTUP_MS);
     }

@@ -32,7 +32,7 @@ const FINAL_READ_TIMEOUT_FACTOR: u32 = 10;
 const REFUSAL_DELAYS: [Duration; 4] = [RETRY_DELAY, RETRY_DELAY, Duration::from_secs(2), Duration::from_secs(30)];
 
 /// Registers the client host.
-pub(in crate::simulate) fn start(sim: &mut Sim<'_>, hosts: ProgramHosts, checks: CheckProgress) {
+pub(crate) fn start(sim: &mut Sim<'_>, hosts: ProgramHosts, checks: CheckProgress) {
     let ProgramHosts { state, programs, leader_tracker } = hosts;
     let net = state.hosts.net(CLIENTS);
 
@@ -100,7 +100,7 @@ async fn run_client(mut task: ClientTask, case: Rc<Case>) -> Option<ClientTask> 
 }
 
 /// Retries each of the client's final reads until it succeeds or the recovery time has passed since `start_ms`.
-pub(super) async fn run_final_reads(task: &mut ClientTask, case: &Case, start_ms: u64) {
+async fn run_final_reads(task: &mut ClientTask, case: &Case, start_ms: u64) {
     let deadline = task.instant_at(start_ms + case.recovery_ms);
 
     for (node, op) in task.final_reads(case) {

@@ -17,13 +17,13 @@ const MAX_FRAMES_IN_ERROR: usize = 8;
 
 /// The location of a run's core dumps.
 #[derive(Default)]
-pub(in crate::simulate) struct CrashCollector {
+pub(crate) struct CrashCollector {
     temporary_dir: Option<Arc<TemporaryDir>>,
 }
 
 impl CrashCollector {
     /// Enables core dumps before any program starts.
-    pub(in crate::simulate) fn new(programs: Option<&Programs>, inspector: &Inspector<'_>) -> CrashCollector {
+    pub(crate) fn new(programs: Option<&Programs>, inspector: &Inspector<'_>) -> CrashCollector {
         let Some(programs) = programs else { return CrashCollector::default() };
         if let Some(out_dir) = &inspector.options.out_dir {
             let dir = out_dir.join(CORES_DIR);
@@ -36,7 +36,7 @@ impl CrashCollector {
     }
 
     /// Returns the crashes of the run. Temporary core dumps exist until their crashes are dropped.
-    pub(in crate::simulate) fn finish(self, programs: Option<&Programs>) -> Vec<ProgramCrash> {
+    pub(crate) fn finish(self, programs: Option<&Programs>) -> Vec<ProgramCrash> {
         let Some(programs) = programs else { return Vec::new() };
         let to_core_dump = |CoreFile { path, gdb_arguments, is_truncated, .. }| {
             let (temporary_dir, backtrace) = (self.temporary_dir.clone(), OnceLock::new());
@@ -58,11 +58,7 @@ impl CrashCollector {
 
 /// Adds the crashes of a run that did not finish to its log. A node that did not start also gets its first crash in the
 /// error.
-pub(in crate::simulate) fn explain_error(
-    mut error: ProgramError,
-    crashes: &[ProgramCrash],
-    log_buffer: &Log,
-) -> ProgramError {
+pub(crate) fn explain_error(mut error: ProgramError, crashes: &[ProgramCrash], log_buffer: &Log) -> ProgramError {
     log_buffer.append(&crashes::format_log_section(crashes));
     if let ProgramError::NotReady { node, log, .. } = &mut error
         && let Some(crash) = crashes.iter().find(|crash| crash.node == *node)

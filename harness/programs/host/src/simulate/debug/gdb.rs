@@ -25,7 +25,7 @@ pub(super) enum GdbState {
 
 impl Inspector<'_> {
     /// Starts gdb if it is due, and checks whether it has disconnected. The main loop calls this before each step.
-    pub(in crate::simulate) fn poll_gdb(&mut self, now: Duration, programs: Option<&Programs>) {
+    pub(crate) fn poll_gdb(&mut self, now: Duration, programs: Option<&Programs>) {
         let Some((options, programs)) = self.options.gdb.as_ref().zip(programs) else { return };
         let is_due = options.crash_index.is_some() || self.options.stop_at.is_some_and(|stop_at| now >= stop_at);
         if self.gdb_state == GdbState::NotStarted && is_due {

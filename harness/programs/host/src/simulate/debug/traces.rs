@@ -12,7 +12,7 @@ use crate::simulate::processes::Programs;
 
 impl Inspector<'_> {
     /// Creates the files of the traces, before any host or program has started.
-    pub(in crate::simulate) fn start_traces(&mut self, programs: Option<&Programs>) {
+    pub(crate) fn start_traces(&mut self, programs: Option<&Programs>) {
         let options = self.options;
         if options.traces.captures_packets
             && let Some(file) = self.create_trace_file(CAPTURE_FILE)
@@ -43,7 +43,7 @@ impl Inspector<'_> {
     }
 
     /// Masks the secrets in the completed system call logs and in the saved files of the nodes.
-    pub(in crate::simulate) fn mask_files(&mut self, secrets: &Secrets) {
+    pub(crate) fn mask_files(&mut self, secrets: &Secrets) {
         let options = self.options;
         let strace_names = options.traces.strace_nodes.iter().map(|node| strace_file_name(node));
         for name in strace_names.chain([NODES_DIR.to_owned()]) {

@@ -12,7 +12,7 @@ use crate::simulate::cache::{CacheEntry, CacheKey};
 /// Returns the stored result of observing `cluster`, if neither the config nor the programs have changed.
 pub(super) fn load(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     let entry = CacheEntry::load(&cache_key(cluster)?)?;
-    let observed_cluster = ProgramCluster::from_json(serde_json::from_slice(entry.data()).ok()?).ok()?;
+    let observed_cluster = ProgramCluster::from_json(serde_json::from_slice(&entry.data).ok()?).ok()?;
     // An entry exists only if the user has already run these programs from this config.
     observed_cluster.allow();
     Some(observed_cluster)

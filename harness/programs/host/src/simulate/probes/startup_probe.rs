@@ -31,15 +31,11 @@ pub(crate) struct MeasuredStartup {
     pub(crate) jobs: BTreeSet<String>,
 }
 
-/// Runs a case without faults, and returns the recording together with the case as it really ran.
+/// Runs a case without faults. Returns the case as it really ran, the recording, and the calls between the nodes during
+/// the main phase.
 ///
 /// If the config's startup time has not been measured yet, the returned case has the measured time in its plan and in
 /// its config. Otherwise, this function is an ordinary run. No check is evaluated.
-pub(crate) fn run(case: &Case) -> Result<(Case, Recording), SimulationError> {
-    run_and_observe(case).map(|(case, recording, _)| (case, recording))
-}
-
-/// Like [`run`], but also returns the calls between the nodes during the main phase.
 pub(super) fn run_and_observe(case: &Case) -> Result<(Case, Recording, Vec<ObservedCall>), SimulationError> {
     let outcome = on_run_thread(|| record(case, Purpose::Probe, &DebugOptions::default(), &AtomicBool::new(false)));
     let recording = outcome.result.map_err(|unfinished_run| unfinished_run.reason)?;

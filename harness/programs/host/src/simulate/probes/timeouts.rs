@@ -30,14 +30,14 @@ const MAX_TIMERS: usize = 3;
 /// Returns the registry's config with its likely timeouts and its measured startup time. Returns `None` if the system
 /// cannot run, in which case its first real run reports the error.
 pub fn observe(registry: &Registry) -> Option<ProgramCluster> {
-    let (case, recording) = startup_probe::run(&idle_case(registry, OBSERVATION_TIME)?).ok()?;
+    let (case, recording, _) = startup_probe::run_and_observe(&idle_case(registry, OBSERVATION_TIME)?).ok()?;
     let timeouts = Some(infer_timeouts(&case, &recording).into_iter().map(Timeout).collect());
     Some(ProgramCluster { timeouts, ..case.plan.cluster? })
 }
 
 /// Like [`observe`], but only measures the startup time.
 pub fn measure_startup(registry: &Registry) -> Option<ProgramCluster> {
-    startup_probe::run(&idle_case(registry, Duration::from_millis(100))?).ok()?.0.plan.cluster
+    startup_probe::run_and_observe(&idle_case(registry, Duration::from_millis(100))?).ok()?.0.plan.cluster
 }
 
 /// Returns the likely timeouts of the system in an idle run, in ascending order.

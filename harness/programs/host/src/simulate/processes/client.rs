@@ -68,14 +68,13 @@ impl Programs {
     pub(crate) fn client(&self, case: &Case, client_index: usize, net: &Net) -> Option<Box<dyn Client>> {
         let node_index = self.find_node_index(CLIENTS)? + client_index;
         let request_timeout = case.request_timeout();
-        let (programs, net, workload, port) = (self.clone(), net.clone(), case.workload.name, self.0.borrow().port);
         let cluster = case.plan.cluster.as_ref();
         Some(Box::new(ProgramClient {
-            programs,
+            programs: self.clone(),
             node_index,
-            net,
-            workload,
-            port,
+            net: net.clone(),
+            workload: case.workload.name,
+            port: self.0.borrow().port,
             request_timeout,
             drain_timeout: request_timeout * DRAIN_TIMEOUT_FACTOR,
             lock_hold_time: cluster.and_then(|cluster| cluster.client.as_ref()?.hold).unwrap_or(DEFAULT_LOCK_HOLD_TIME),

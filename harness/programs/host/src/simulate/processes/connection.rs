@@ -65,7 +65,7 @@ const FIRST_INCOMING_PORT: u16 = 10_000;
 const FIRST_SIMULATED_PORT: u16 = 49_152;
 
 /// Returns the source port that a program sees for a connection from this port of the simulated network.
-pub(in crate::simulate) fn incoming_source_port(simulated_port: u16) -> u16 {
+pub(crate) fn incoming_source_port(simulated_port: u16) -> u16 {
     FIRST_INCOMING_PORT + simulated_port.saturating_sub(FIRST_SIMULATED_PORT)
 }
 

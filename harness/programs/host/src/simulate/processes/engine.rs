@@ -12,8 +12,8 @@ use netsplit_core::config::node_program::{NodeProgram, client_address, node_addr
 use netsplit_core::config::{Behavior, Mounts};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
-use netsplit_core::recording::MonotonicReading;
 use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::{MonotonicReading, Recording};
 use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Carrier, Cluster, End, Engine, Error, Event, InitialEntry, Program, RealTime, Refusal};
 use netsplit_programs::node_kinds::InstalledPrograms;
@@ -121,7 +121,7 @@ pub(super) fn mounted_program(mounts: &Mounts, path: PathBuf) -> Program {
 /// Creates the deterministic engine with the settings that the plan's application needs.
 fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result<Engine, Error> {
     let mut engine = portability::new_engine(plan.seed, dir, plan.format, date)?;
-    if plan.cluster.as_ref().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
+    if plan.deployment().has(|cluster| cluster.application.accelerate_clock_polling) {
         engine.accelerate_clock_polling();
     }
     if plan.has(Behavior::Keepalive) && plan.recovery_settings().is_some() {
@@ -164,9 +164,7 @@ impl Programs {
         let config = case.plan.cluster.as_ref();
         for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = node_programs.remove(name) else { continue };
-            let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), main_phase_start)
-                .with_kills_of(case, name)
-                .with_startup_sync_of(case);
+            let machine = MachineState::for_node(case, name, machines[name].clone());
             let address = config.and_then(|config| config.node_ip(&case.nodes, name)).unwrap_or(node_address(index));
             let node = match config.and_then(|config| Container::new(config, name, &program, &mounts)) {
                 Some(container) => ProgramNode::for_service(&mut engine, (name, address), container, machine)?,
@@ -176,33 +174,25 @@ impl Programs {
         }
         for (client_index, command) in client_commands.into_iter().enumerate() {
             let identity = (CLIENTS, &*format!("{CLIENTS}{}", client_index + 1), client_address(client_index));
-            let (program, machine) = (NodeProgram { command, ..NodeProgram::default() }, Machine::default());
-            nodes.push(
-                ProgramNode::new(
-                    &mut engine,
-                    identity,
-                    program,
-                    &mounts,
-                    MachineState::new(machine, DEFAULT_SYNC_LATENCY, main_phase_start),
-                )?
-                .with_stdio(),
-            );
+            let program = NodeProgram { command, ..NodeProgram::default() };
+            let machine = MachineState::new(Machine::default(), DEFAULT_SYNC_LATENCY, main_phase_start);
+            nodes.push(ProgramNode::new(&mut engine, identity, program, &mounts, machine)?.with_stdio());
         }
-        let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::new(case));
+        let (mut transport, mut links) = (Carrier::default(), SimulatedLinks::new(case));
         if !case.has(Behavior::Keepalive) {
-            carrier.keep_half_open_connections();
+            transport.keep_half_open_connections();
         }
         if !case.has(Behavior::ProgramKernels) {
-            carrier.repeat_syn_ack_early();
+            transport.repeat_syn_ack_early();
         }
         if !case.has(Behavior::LinearSynTimeouts) {
-            carrier.use_exponential_syn_timers();
+            transport.use_exponential_syn_timers();
         }
         for node in &nodes {
-            carrier.add_host(node.address, node.id);
+            transport.add_host(node.address, node.id);
             links.add_host(node.address, &node.name);
             if node.name == CLIENTS {
-                carrier.allow_loopback_access(node.address);
+                transport.allow_loopback_access(node.address);
             }
         }
         let mut state = ProgramsState {
@@ -212,7 +202,7 @@ impl Programs {
             engine,
             nodes,
             connections: BTreeMap::new(),
-            transport: carrier,
+            transport,
             links,
             faults: ProgramFaults::new(case, &mounts, purpose),
             protocol,
@@ -221,7 +211,7 @@ impl Programs {
             readings: Vec::new(),
             search_paths,
             exit_statuses: BTreeMap::new(),
-            copied_files: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
+            copied_files: config.map(CopiedFiles::new).unwrap_or_default(),
             error: None,
             pace_monitor: SlowdownMonitor::new(),
             recovery_watch: super::RecoveryWatch::new(case),
@@ -262,19 +252,20 @@ impl Programs {
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
     }
 
-    /// Returns the host files that the programs have read so far.
-    pub(crate) fn files_read(&self) -> Vec<PathBuf> {
-        self.0.borrow().files_read()
-    }
+    /// Adds to a recording the host files that the programs have read, their exits, timers, counters and `PATH` values,
+    /// and the lines that they have printed, in chronological order.
+    pub(crate) fn add_to_recording(&self, recording: &mut Recording) {
+        let state = &mut *self.0.borrow_mut();
+        recording.files_read = state.files_read();
+        recording.statuses = state.exit_statuses.clone();
+        recording.timers = state.engine.timers_set();
+        recording.readings = std::mem::take(&mut state.readings);
 
-    /// Returns the time and status of each program that exited on its own, keyed by host.
-    pub(crate) fn exit_statuses(&self) -> BTreeMap<String, Vec<(Duration, i32)>> {
-        self.0.borrow().exit_statuses.clone()
-    }
-
-    /// Returns how often the programs set a timer, keyed by its duration. Only round durations are counted.
-    pub(crate) fn timer_counts(&self) -> BTreeMap<Duration, u64> {
-        self.0.borrow().engine.timers_set()
+        let annotations = &mut recording.contents.annotations;
+        annotations.search_paths = std::mem::take(&mut state.search_paths);
+        annotations.program_output =
+            state.nodes.iter_mut().flat_map(|node| std::mem::take(&mut node.log.lines)).collect();
+        annotations.program_output.sort_by_key(|line| line.time);
     }
 
     /// Removes and returns what a probe has observed.
@@ -362,9 +353,10 @@ impl ProgramsState {
         if let Err(error) = self.try_start(node_index) {
             self.fail(error);
         }
-        self.nodes[node_index].commands_tx = Some(commands_tx);
-        self.nodes[node_index].start_count += 1;
-        self.nodes[node_index].stdout_meter = StdoutMeter::new();
+        let node = &mut self.nodes[node_index];
+        node.commands_tx = Some(commands_tx);
+        node.start_count += 1;
+        node.stdout_meter = StdoutMeter::new();
         commands_rx
     }
 
@@ -387,8 +379,9 @@ impl ProgramsState {
 
     /// Puts a node's files on its new disk.
     fn create_initial_files(&mut self, node_index: usize) -> Result<(), ProgramError> {
-        let ProgramNode { name, id, initial_files: files, .. } = &self.nodes[node_index];
-        let file_contents = files.iter().map(|(name, text)| (name.clone(), self.engine.real_addresses(text))).collect();
+        let ProgramNode { name, id, initial_files, .. } = &self.nodes[node_index];
+        let file_contents =
+            initial_files.iter().map(|(name, text)| (name.clone(), self.engine.real_addresses(text))).collect();
         self.copied_files.copy_into(self.engine.node_dir(*id), name)?;
         files::write_initial_files(self.engine.node_dir(*id), name, &file_contents)?;
         self.create_service_files(node_index)

@@ -18,8 +18,11 @@ pub(super) struct RunDir(TempDir);
 impl RunDir {
     pub(super) fn new() -> Result<RunDir, ProgramError> {
         let root = ROOT_DIR.as_ref().map_err(|error| ProgramError::Folder(error.to_string()))?;
-        let temp_dir_result = tempfile::Builder::new().prefix("run-").tempdir_in(&root.dir);
-        temp_dir_result.map(RunDir).map_err(|error| ProgramError::Folder(error.to_string()))
+        tempfile::Builder::new()
+            .prefix("run-")
+            .tempdir_in(&root.dir)
+            .map(RunDir)
+            .map_err(|error| ProgramError::Folder(error.to_string()))
     }
 
     pub(super) fn path(&self) -> &Path {

@@ -65,11 +65,10 @@ impl Programs {
                 let error = previous_error.filter(|_| start_time.elapsed() >= startup_timeout).unwrap_or(error);
                 // An error can quote a response body of several lines.
                 let error = error.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
-                let last_check_message = format!("last health check: {error}");
                 return state.fail(ProgramError::NotReady {
                     node,
                     within: startup_timeout,
-                    answer: last_check_message,
+                    answer: format!("last health check: {error}"),
                     log: diagnosis,
                 });
             }

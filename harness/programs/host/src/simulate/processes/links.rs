@@ -5,9 +5,8 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::plan::{CLIENTS, Plan};
+use netsplit_core::plan::Plan;
 use netsplit_processes::{Links, Packet, PacketKind, Way};
-use netsplit_programs::exec::COMMAND_HOST;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::packets::{self, Passage};
 use netsplit_runtime::node::rng::labeled_rng;
@@ -15,6 +14,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use super::engine::{Programs, ProgramsState};
+use super::faults::is_node;
 use super::session::FrozenNodes;
 use crate::simulate::debug::capture;
 
@@ -48,13 +48,11 @@ pub(super) struct SimulatedLinks {
 impl SimulatedLinks {
     /// Creates the links of `plan`. Host addresses are added later with `add_host`.
     pub(super) fn new(plan: &Plan) -> SimulatedLinks {
-        let both_directions = |a: &String, b: &String| [(a.clone(), b.clone()), (b.clone(), a.clone())];
-        let latencies = plan.latencies.iter().flat_map(|link| {
-            both_directions(&link.a, &link.b)
-                .into_iter()
-                .map(|hosts| (hosts, Duration::from_millis(link.ms).max(LOCAL_LATENCY)))
-        });
-        let has_services = plan.cluster.as_ref().is_some_and(|cluster| !cluster.application.services.is_empty());
+        let latencies = plan
+            .latencies
+            .iter()
+            .flat_map(|link| both_directions(&link.a, &link.b, Duration::from_millis(link.ms).max(LOCAL_LATENCY)));
+        let has_services = plan.deployment().has(|cluster| !cluster.application.services.is_empty());
         SimulatedLinks {
             net: None,
             host_by_address: BTreeMap::new(),
@@ -62,7 +60,7 @@ impl SimulatedLinks {
             varying_latencies_ms: plan
                 .varying_links()
                 .into_iter()
-                .flat_map(|((a, b), ms)| [((a.into(), b.into()), ms.clone()), ((b.into(), a.into()), ms)])
+                .flat_map(|((a, b), ms)| both_directions(a, b, ms))
                 .collect(),
             rng: labeled_rng(plan.seed, "varying latencies of packets"),
             default_latency: if plan.has_local_network() { LOCAL_LATENCY } else { plan.tick() },
@@ -125,11 +123,11 @@ impl SimulatedLinks {
 impl Programs {
     /// Releases the packets that are queued on a throttled link. They arrive after the link's latency plus `delay`.
     pub(crate) fn flush_throttled_link(&self, from: &str, to: &str, delay: Duration) {
-        let ProgramsState { engine, nodes, transport: carrier, links, .. } = &mut *self.0.borrow_mut();
+        let ProgramsState { engine, nodes, transport, links, .. } = &mut *self.0.borrow_mut();
         let arrival_deadline = engine.now() + links.latency(from, to) + delay;
         for sender in nodes.iter().filter(|node| node.name == from) {
             for receiver in nodes.iter().filter(|node| node.name == to) {
-                carrier.expedite(sender.address, receiver.address, arrival_deadline);
+                transport.expedite(sender.address, receiver.address, arrival_deadline);
             }
         }
     }
@@ -140,7 +138,6 @@ impl Links for SimulatedLinks {
         self.frozen_nodes.record_packet(packet);
         self.vary_latency(packet);
         let Some((net, sim_packet)) = self.to_sim_packet(packet) else { return vec![LOOPBACK_LATENCY] };
-        let is_node = |host: &str| host != CLIENTS && host != COMMAND_HOST;
         if is_node(sim_packet.from) && is_node(sim_packet.to) && !sim_packet.is_repeated {
             net.expose_to_faults(&sim_packet);
         }
@@ -174,4 +171,9 @@ impl Links for SimulatedLinks {
             net.record_packet_arrival(self.step_end, &sim_packet);
         }
     }
+}
+
+/// Returns the map entries that assign `value` to both directions of a link.
+fn both_directions<T: Clone>(a: &str, b: &str, value: T) -> [((String, String), T); 2] {
+    [((a.into(), b.into()), value.clone()), ((b.into(), a.into()), value)]
 }

@@ -6,7 +6,8 @@
 use std::time::Duration;
 
 use netsplit_core::config::Behavior;
-use netsplit_core::plan::{DEFAULT_SYNC_LATENCY, Plan, to_millis};
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{DEFAULT_SYNC_LATENCY, to_millis};
 use netsplit_nemesis::Fault;
 use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Cluster, DiskFault, DiskUse, Error, NodeId};
@@ -25,7 +26,8 @@ pub(super) struct MachineState {
     /// Whether the whole disk still has to be synced at the start of the main phase.
     needs_startup_sync: bool,
     is_preparing: bool,
-    is_paused: bool,
+    /// Whether the nemesis has paused the node in the engine.
+    pub(super) is_paused: bool,
     clock_offset_ms: i64,
     applied_disk_fault: Option<DiskFault>,
     thread_order: Option<u32>,
@@ -39,31 +41,29 @@ impl MachineState {
         MachineState { machine, sync_latency, main_phase_start, ..MachineState::default() }
     }
 
-    /// Lets the `mid_sync` crashes of an application's own program happen between two file operations. Such a program
-    /// may never sync. The same applies to the server in a drill.
-    pub(super) fn with_kills_of(self, plan: &Plan, node: &String) -> MachineState {
-        let is_own_program = plan.has(Behavior::KillsBetweenFileCalls)
-            && plan.cluster.as_ref().is_some_and(|cluster| {
+    /// Creates the state for one of the plan's nodes.
+    pub(super) fn for_node(case: &Case, node: &String, machine: Machine) -> MachineState {
+        // The `mid_sync` crashes of an application's own program happen between two file operations, because such a
+        // program may never sync. The same applies to the server in a drill.
+        let is_own_program = case.has(Behavior::KillsBetweenFileCalls)
+            && case.deployment().has(|cluster| {
                 let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
-                let is_drill = netsplit_core::config::drills::find(&plan.nemesis).is_some();
+                let is_drill = netsplit_core::config::drills::find(&case.nemesis).is_some();
                 (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
             });
-        let kills = plan.schedule.iter().filter(|step| {
+        let kills = case.schedule.iter().filter(|step| {
             is_own_program
                 && step.mid_sync
                 && matches!(step.fault, Fault::Crash { .. })
                 && step.fault.resolve_targets(None).contains(node)
         });
+        let has_api = case.deployment().has(|cluster| cluster.application.api.is_some());
         MachineState {
-            kill_windows: kills.map(|step| step.at_ms..step.latest_start_ms(plan.length_ms)).collect(),
-            ..self
+            kill_windows: kills.map(|step| step.at_ms..step.latest_start_ms(case.length_ms)).collect(),
+            // The exercises promise that the files that a server with an `api` creates at its first start are durable.
+            needs_startup_sync: has_api && case.has(Behavior::StartupSync),
+            ..MachineState::new(machine, case.sync_latency(node), case.main_phase().start)
         }
-    }
-
-    /// Makes the files that a server with an `api` creates at its first start durable. The exercises promise this.
-    pub(super) fn with_startup_sync_of(self, plan: &Plan) -> MachineState {
-        let has_api = plan.cluster.as_ref().is_some_and(|cluster| cluster.application.api.is_some());
-        MachineState { needs_startup_sync: has_api && plan.has(Behavior::StartupSync), ..self }
     }
 
     /// Applies the nemesis's changes to the node in the engine.
@@ -109,11 +109,6 @@ impl MachineState {
             engine.interleave(node, thread_order.map(u64::from))?;
         }
         Ok(())
-    }
-
-    /// Returns whether the nemesis has paused the node in the engine.
-    pub(super) fn is_paused(&self) -> bool {
-        self.is_paused
     }
 
     /// Reports to the nemesis how many operations its disk and thread faults affected.

@@ -33,37 +33,18 @@ impl Programs {
         }
     }
 
-    /// Removes and returns all readings.
-    pub(crate) fn take_readings(&self) -> Vec<MonotonicReading> {
-        std::mem::take(&mut self.0.borrow_mut().readings)
-    }
-
-    async fn poll_counter(
-        self,
-        counter_name: String,
-        node: String,
-        start_delay: Duration,
-        mut reader: Box<dyn NumberReader>,
-    ) {
+    async fn poll_counter(self, name: String, node: String, start_delay: Duration, mut reader: Box<dyn NumberReader>) {
         let node_index = self.find_node_index(&node).expect("the node exists");
         let start_count = || self.0.borrow().nodes[node_index].start_count;
         sleep(start_delay).await;
         loop {
             let incarnation = start_count();
-            let response = reader.read().await;
+            let answer = reader.read().await;
             // If the node restarted during the request, the response could be from either process.
-            let response = if start_count() == incarnation {
-                response
-            } else {
-                Err("the node restarted during the request".into())
-            };
-            let reading = MonotonicReading {
-                name: counter_name.clone(),
-                node: node.clone(),
-                incarnation,
-                at: log::now(),
-                answer: response,
-            };
+            let answer =
+                if start_count() == incarnation { answer } else { Err("the node restarted during the request".into()) };
+            let reading =
+                MonotonicReading { name: name.clone(), node: node.clone(), incarnation, at: log::now(), answer };
             self.0.borrow_mut().readings.push(reading);
             sleep(POLL_INTERVAL).await;
         }

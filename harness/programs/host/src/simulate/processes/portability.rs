@@ -10,9 +10,6 @@ use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::notice;
 use netsplit_core::plan::Plan;
 use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
-use netsplit_runtime::annotations::OutputLine;
-
-use super::Programs;
 
 /// Creates the engine for a plan of the given format, with its clocks at `date` if that is given. Warns once if the
 /// host cannot provide the resource limits that the programs see.
@@ -81,18 +78,6 @@ fn can_replace(local_path: &str, recorded_path: &str, own_path: &str) -> bool {
     let is_required = |dir: &&str| dir.starts_with(PROJECT_DIRECTORY) || contains(own_path, dir);
     recorded_path.split(':').all(|dir| contains(local_path, dir) || is_absent(dir))
         && local_path.split(':').filter(is_required).all(|dir| contains(recorded_path, dir))
-}
-
-impl Programs {
-    /// Removes and returns the lines that the programs have printed, in chronological order, and their `PATH` values.
-    pub(crate) fn take_provenance(&self) -> (Vec<OutputLine>, BTreeMap<String, String>) {
-        let state = &mut *self.0.borrow_mut();
-        let mut lines_by_time: BTreeMap<_, Vec<OutputLine>> = BTreeMap::new();
-        for line in state.nodes.iter_mut().flat_map(|node| std::mem::take(&mut node.log.lines)) {
-            lines_by_time.entry(line.time).or_default().push(line);
-        }
-        (lines_by_time.into_values().flatten().collect(), std::mem::take(&mut state.search_paths))
-    }
 }
 
 #[cfg(all(test, unix))]

@@ -95,7 +95,7 @@ impl ProgramsState {
     pub(super) fn restore_prepared_disk(&mut self, node_index: usize) -> Result<bool, ProgramError> {
         let node = &self.nodes[node_index];
         let Some(disk) = node.prepared_disk.as_ref().map(Arc::clone) else { return Ok(false) };
-        self.engine.restore_disk(node.id, disk.data())?;
+        self.engine.restore_disk(node.id, &disk.data)?;
         self.provide_python(node_index);
         Ok(true)
     }

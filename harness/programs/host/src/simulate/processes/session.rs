@@ -18,7 +18,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{format_timestamp, log};
 use netsplit_processes::{Cluster, ConsoleState, Engine, Error, FileLayer, Packet, PacketKind, Program};
 
-use super::engine::{Programs, ProgramsState};
+use super::engine::{ProgramNode, Programs, ProgramsState};
 use super::slowdown::SlowdownMonitor;
 use crate::simulate::debug::DebugError;
 
@@ -110,13 +110,10 @@ impl ProgramsState {
 
     /// Starts the command, and freezes the other nodes.
     fn start_session(&mut self, case: &Case, node_index: usize, argv: &[String]) -> Result<(), DebugError> {
-        let (id, name) = (self.nodes[node_index].id, self.nodes[node_index].name.clone());
-        if self.nodes[node_index].is_preparing || !self.session_engine()?.is_running(id) {
-            let state = if self.nodes[node_index].start_count == 0 || self.nodes[node_index].is_preparing {
-                "has not started yet"
-            } else {
-                "is down"
-            };
+        let ProgramNode { id, is_preparing, start_count, .. } = self.nodes[node_index];
+        let name = self.nodes[node_index].name.clone();
+        if is_preparing || !self.session_engine()?.is_running(id) {
+            let state = if start_count == 0 || is_preparing { "has not started yet" } else { "is down" };
             return Err(DebugError::Usage(format!(
                 "{name} {state} at {}; choose another time or node, or use --out DIR to get its files",
                 format_timestamp(self.engine.now())
@@ -129,7 +126,7 @@ impl ProgramsState {
             )),
             error => DebugError::Failed(error.to_string()),
         })?;
-        for node in self.nodes.iter().filter(|node| node.id != id && !node.machine.is_paused()) {
+        for node in self.nodes.iter().filter(|node| node.id != id && !node.machine.is_paused) {
             self.engine.pause(node.id);
             self.links.frozen_nodes.addresses.insert(node.address);
         }

@@ -46,8 +46,10 @@ impl SlowdownMonitor {
 
     /// Records the current interval and returns its real duration, if the interval is over.
     fn sample(&mut self, sim_time: Duration) -> Option<Duration> {
-        let real_elapsed = Some(self.last_sample_at.elapsed())
-            .filter(|real_elapsed| !self.has_reported && *real_elapsed >= SAMPLE_INTERVAL)?;
+        let real_elapsed = self.last_sample_at.elapsed();
+        if self.has_reported || real_elapsed < SAMPLE_INTERVAL {
+            return None;
+        }
         self.intervals.push((real_elapsed, sim_time.saturating_sub(self.last_sim_time)));
         (self.last_sample_at, self.last_sim_time) = (now(), sim_time);
         Some(real_elapsed)
@@ -58,16 +60,9 @@ impl SlowdownMonitor {
 fn detect_slowdown(intervals: &[(Duration, Duration)]) -> Option<(Duration, Duration)> {
     SLOWDOWN_THRESHOLDS.into_iter().find_map(|(slowdown, interval_count)| {
         let recent_intervals = &intervals[intervals.len().checked_sub(interval_count)?..];
-        let total_durations = || {
-            (
-                recent_intervals.iter().map(|(real_elapsed, _)| real_elapsed).sum(),
-                recent_intervals.iter().map(|(_, sim_elapsed)| sim_elapsed).sum(),
-            )
-        };
-        recent_intervals
-            .iter()
-            .all(|(real_elapsed, sim_elapsed)| *sim_elapsed * slowdown < *real_elapsed)
-            .then(total_durations)
+        let is_slow = recent_intervals.iter().all(|(real, simulated)| *simulated * slowdown < *real);
+        let (real_times, simulated_times): (Vec<Duration>, Vec<Duration>) = recent_intervals.iter().copied().unzip();
+        is_slow.then(|| (real_times.iter().sum(), simulated_times.iter().sum()))
     })
 }
 
@@ -102,12 +97,12 @@ impl ProgramsState {
         let Some((node, syscall_counts)) = busiest_node.filter(|(_, syscall_counts)| !syscall_counts.is_empty()) else {
             return;
         };
-        let may_be_starting = node.is_preparing || sum_counts(syscall_counts) < BUSY_LOOP_SYSCALLS;
+        let total_calls = sum_counts(syscall_counts);
+        let may_be_starting = node.is_preparing || total_calls < BUSY_LOOP_SYSCALLS;
         if may_be_starting && real_elapsed == interval {
             return;
         }
         self.pace_monitor.has_reported = true;
-        let total_calls = sum_counts(syscall_counts);
         let syscall_percentages = syscall_counts
             .iter()
             .take(MAX_LISTED_SYSCALLS)

@@ -6,12 +6,11 @@
 
 use std::time::Duration;
 
-use netsplit_core::plan::CLIENTS;
-use netsplit_programs::exec::COMMAND_HOST;
 use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::{ProgramNode, Programs, ProgramsState};
+use super::faults::is_node;
 use super::health_checks::startup_advice;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -35,7 +34,7 @@ impl Programs {
             sleep(POLL_INTERVAL).await;
             let state = &mut *self.0.borrow_mut();
             let now = state.engine.now();
-            let nodes = state.nodes.iter().filter(|node| node.name != CLIENTS && node.name != COMMAND_HOST);
+            let nodes = state.nodes.iter().filter(|node| is_node(&node.name));
             let (failing_nodes, healthy_nodes): (Vec<&ProgramNode>, Vec<&ProgramNode>) =
                 nodes.partition(|node| count_failures(state, node, now.saturating_sub(HEALTHY_AFTER)) > 0);
             let current_activity: Vec<_> =

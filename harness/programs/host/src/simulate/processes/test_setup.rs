@@ -25,8 +25,7 @@ const MAX_QUOTE_CHARS: usize = 500;
 impl Programs {
     /// Starts the steps that the config of `case` needs. The run fails if they do not succeed before the main phase.
     pub(super) fn start_test_setup(&self, case: &Case) {
-        let waits_for_signal =
-            case.plan.cluster.as_ref().is_some_and(|config| config.application.wait_for_setup_complete);
+        let waits_for_signal = case.deployment().has(|config| config.application.wait_for_setup_complete);
         let template = Template::select(case).filter(|template| template.first_command().is_some());
         if !waits_for_signal && template.is_none() {
             return;

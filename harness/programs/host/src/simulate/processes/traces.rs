@@ -10,7 +10,7 @@ use crate::simulate::debug::capture;
 
 impl Programs {
     /// Adds the programs' addresses and packets to the capture that has been started on this thread.
-    pub(in crate::simulate) fn start_capture(&self) {
+    pub(crate) fn start_capture(&self) {
         let ProgramsState { engine, nodes, transport, .. } = &mut *self.0.borrow_mut();
         for node in nodes {
             capture::add_host(node.address, &node.name);
@@ -22,13 +22,13 @@ impl Programs {
     }
 
     /// Logs a node's system calls to `file`. Returns `false` unless the node runs a program in simulated time.
-    pub(in crate::simulate) fn start_syscall_log(&self, node_name: &str, file: File) -> bool {
+    pub(crate) fn start_syscall_log(&self, node_name: &str, file: File) -> bool {
         let Some(node) = self.engine_node_id(node_name) else { return false };
         self.with_tracing_engine(|engine| engine.start_syscall_log(node, file)).is_some()
     }
 
     /// Ends a node's system call log, and returns the first error that occurred while writing it.
-    pub(in crate::simulate) fn finish_syscall_log(&self, node_name: &str) -> io::Result<()> {
+    pub(crate) fn finish_syscall_log(&self, node_name: &str) -> io::Result<()> {
         let Some(node) = self.engine_node_id(node_name) else { return Ok(()) };
         self.with_tracing_engine(|engine| engine.finish_syscall_log(node)).unwrap_or(Ok(()))
     }

@@ -18,7 +18,7 @@ const MAX_LOGGED_LINES: usize = 40;
 const MAX_LINE_CHARS: usize = 400;
 
 /// The test template of a run.
-pub(in crate::simulate) struct Template {
+pub(crate) struct Template {
     /// Each command, with the nodes of its service.
     commands: Vec<(TestCommand, Vec<String>)>,
     /// The project directory as the nodes see it.
@@ -30,7 +30,7 @@ pub(in crate::simulate) struct Template {
 
 impl Template {
     /// Returns the template that `plan` runs, or `None` if the plan has another workload.
-    pub(in crate::simulate) fn select(plan: &Plan) -> Option<Template> {
+    pub(crate) fn select(plan: &Plan) -> Option<Template> {
         let (cluster, tests) = plan.cluster.as_ref().zip(plan.test_commands())?;
         // The operations take precedence over the seed, because a regression test varies the seed of its plan.
         let first_op = plan.scripts.iter().flatten().next();
@@ -62,24 +62,19 @@ impl Template {
     }
 
     /// Returns the `first_` command of the run.
-    pub(in crate::simulate) fn first_command(&self) -> Option<&TestCommand> {
+    pub(crate) fn first_command(&self) -> Option<&TestCommand> {
         self.choose(&[TestCommandKind::First])
     }
 
     /// Returns a node of the command's service, or `None` if the command has no service.
-    pub(in crate::simulate) fn choose_node(&self, command: &TestCommand) -> Option<String> {
+    pub(crate) fn choose_node(&self, command: &TestCommand) -> Option<String> {
         let (_, nodes) = self.commands.iter().find(|(candidate, _)| candidate.name == command.name)?;
         // If shrinking has removed the service's nodes, running the command fails.
         nodes.choose(&mut labeled_rng(self.seed, &command.name)).or(command.service.as_ref()).cloned()
     }
 
     /// Runs a command, and copies the end of its output to the run's log.
-    pub(in crate::simulate) async fn run(
-        &self,
-        command: &TestCommand,
-        node: Option<&str>,
-        timeout: Duration,
-    ) -> ExecResult {
+    pub(crate) async fn run(&self, command: &TestCommand, node: Option<&str>, timeout: Duration) -> ExecResult {
         let result = exec::run(ExecRequest::new(command.argv(&self.project_dir), timeout).on_node(node)).await;
         let (lines, ending) = match &result {
             Ok(output) => (last_lines(output, MAX_LOGGED_LINES), format!("exit status {}", output.status)),

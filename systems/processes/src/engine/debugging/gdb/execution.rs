@@ -6,7 +6,6 @@
 
 use std::os::unix::ffi::OsStrExt;
 
-use nix::errno::Errno;
 use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
@@ -14,11 +13,10 @@ use nix::unistd::Pid;
 use super::connection::to_hex;
 use super::{Stop, Target, watchpoints};
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch::{BREAKPOINT_INSTRUCTION, Registers};
+use crate::engine::arch::BREAKPOINT_INSTRUCTION;
 use crate::engine::debugging::image::{self, AddressSpace};
 use crate::engine::sys::{self, ResumeMode, StopReason};
-use crate::engine::tasks::ThreadId;
+use crate::engine::{Engine, Registers, ThreadId};
 
 /// A running thread for which breakpoints are inserted.
 #[derive(Debug)]
@@ -43,7 +41,7 @@ impl Engine {
     /// Inserts gdb's breakpoints for a thread that is about to resume in `mode`. Returns the mode to use instead.
     pub(crate) fn arm_debugger(&mut self, id: ThreadId, mode: ResumeMode) -> ResumeMode {
         let is_stepped_by_gdb = self.with_target(|engine, target| {
-            let thread = &engine.tasks.threads[&id];
+            let thread = &engine.tasks[id];
             let only_thread = target.only_thread.filter(|&tid| engine.tasks.find_thread(target.node, tid).is_ok());
             let is_resumed_by_gdb = only_thread.is_none_or(|tid| tid == thread.virtual_tid);
             // A thread that runs until the end of a system call executes none of its own code.
@@ -80,7 +78,7 @@ impl Engine {
                 self.log_single_step(id);
             }
             if let Some(stop) = stop {
-                self.without_watchdog(self.tasks.threads[&id].process, |engine| {
+                self.without_watchdog(self.tasks[id].process, |engine| {
                     engine.with_target(|engine, target| engine.report_stop(target, &stop))
                 });
             }
@@ -93,7 +91,7 @@ impl Engine {
 
     /// Removes the breakpoints after a stop of the thread `tid`, and determines whether the stop concerns gdb.
     fn take_trap(&self, target: &mut Target, id: ThreadId, tid: Pid, reason: StopReason) -> Option<Trap> {
-        let thread = &self.tasks.threads[&id];
+        let thread = &self.tasks[id];
         if reason == StopReason::Event(libc::PTRACE_EVENT_EXEC) && thread.process == target.process {
             return Some(self.follow_exec(target, tid));
         }
@@ -101,7 +99,7 @@ impl Engine {
         armed.remove_breakpoints(target);
         let StopReason::Signal(signal @ (libc::SIGTRAP | libc::SIGSEGV)) = reason else { return None };
         let (info, registers) = (sys::siginfo(tid).ok()?, ptrace::getregs(tid).ok()?);
-        let (code, fault_address) = (image::word_at(&info.0, 1) as i32, image::word_at(&info.0, 2));
+        let (code, fault_address) = (info.code(), image::word_at(&info.0, 2));
         let stop = |reason: String| {
             let allows_register_writes = thread.restart_code.is_none();
             Some(Stop { reason, allows_register_writes, ..Stop::new(thread.virtual_tid, libc::SIGTRAP) })
@@ -142,7 +140,7 @@ impl Engine {
             Err(_) => target.connection.close(),
         }
         let reason = format!("exec:{};", to_hex(image::executable_path(tid).as_os_str().as_bytes()));
-        let stop = Stop { reason, ..Stop::new(self.tasks.processes[&target.process].virtual_pid, libc::SIGTRAP) };
+        let stop = Stop { reason, ..Stop::new(self.tasks[target.process].virtual_pid, libc::SIGTRAP) };
         Trap { stop: Some(stop), is_shared: true }
     }
 }
@@ -157,7 +155,7 @@ impl ArmedThread {
             }
         }
         if self.has_watchpoints {
-            let _: Result<(), Errno> = watchpoints::disable(self.tid, &target.watchpoints);
+            let _ = watchpoints::disable(self.tid, &target.watchpoints);
         }
     }
 }

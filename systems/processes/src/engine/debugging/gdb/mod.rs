@@ -26,11 +26,9 @@ use self::connection::Connection;
 use self::execution::ArmedThread;
 use self::watchpoints::Watchpoint;
 use super::image::{self, AddressSpace};
-use crate::Error;
-use crate::engine::Engine;
 use crate::engine::sys::Exit;
-use crate::engine::tasks::{ProcessId, ThreadId};
-use crate::program::NodeId;
+use crate::engine::{Engine, ProcessId, ThreadId};
+use crate::{Error, NodeId};
 
 /// The state of debugging, or the reason that gdb could not be started at a crash.
 #[derive(Debug)]
@@ -138,7 +136,7 @@ impl Engine {
 
     /// Gives gdb control if it debugs the crashing process or waits for this crash.
     pub(super) fn report_crash_to_gdb(&mut self, id: ThreadId, signal: i32, crash_index: usize) {
-        let thread = &self.tasks.threads[&id];
+        let thread = &self.tasks[id];
         let (process, stop) = (thread.process, Stop::new(thread.virtual_tid, signal));
         if let Some((_, arguments)) = self.debugging.awaited_crash.take_if(|(index, _)| *index == crash_index) {
             self.debugging.session = Some(Session(self.start_gdb(process, &stop, &arguments)));
@@ -153,7 +151,7 @@ impl Engine {
 
     /// Starts gdb, and responds to its requests until it resumes the process.
     fn start_gdb(&mut self, process: ProcessId, stop: &Stop, user_arguments: &[String]) -> io::Result<Box<Target>> {
-        let node = self.tasks.processes[&process].node;
+        let node = self.tasks[process].node;
         // A breakpoint could land inside the jump of a patched call site.
         self.restore_sites(node).map_err(io::Error::other)?;
         let tid = self.tasks.host_tid(node, stop.thread)?;
@@ -202,7 +200,7 @@ impl Engine {
 
     fn stop_of_first_thread(&self, process: ProcessId, signal: i32) -> Stop {
         let thread = self.live_threads(process).next().map(|thread| thread.virtual_tid);
-        Stop::new(thread.unwrap_or(self.tasks.processes[&process].virtual_pid), signal)
+        Stop::new(thread.unwrap_or(self.tasks[process].virtual_pid), signal)
     }
 
     /// Formats the virtual time as `--until` accepts it.

@@ -8,9 +8,7 @@ use super::watchpoints::{self, Watchpoint};
 use super::{Stop, Target};
 use crate::engine::debugging::image::{self, LinkMap};
 use crate::engine::debugging::registers::RegisterFile;
-use crate::engine::memory::Memory;
-use crate::engine::tasks::Thread;
-use crate::engine::{Engine, sys};
+use crate::engine::{Engine, Memory, Thread, sys};
 
 const FEATURES: &str = "QStartNoAckMode+;swbreak+;exec-events+;vContSupported+;qXfer:features:read+;qXfer:auxv:read+;\
                         qXfer:threads:read+;qXfer:libraries-svr4:read+;qXfer:siginfo:read+";
@@ -105,7 +103,7 @@ impl Engine {
     }
 
     fn debugged_thread(&self, target: &Target, virtual_tid: i32) -> Option<&Thread> {
-        let thread = &self.tasks.threads[&self.tasks.find_thread(target.node, virtual_tid).ok()?];
+        let thread = &self.tasks[self.tasks.find_thread(target.node, virtual_tid).ok()?];
         (thread.process == target.process).then_some(thread)
     }
 

@@ -7,7 +7,7 @@ use nix::libc;
 use nix::sys::ptrace::{self, AddressType};
 use nix::unistd::Pid;
 
-use crate::engine::tasks::Thread;
+use crate::engine::Thread;
 
 /// The number of address registers.
 const MAX_WATCHPOINTS: usize = 4;

@@ -41,7 +41,7 @@ thread_local! {
 }
 
 /// Starts to capture the simulated sockets of this thread's run, whose nodes are `hosts`.
-pub(in crate::simulate) fn start(file: File, hosts: &[String]) {
+pub(crate) fn start(file: File, hosts: &[String]) {
     let mut writer = PcapngWriter::new(file);
     // Wireshark shows times relative to the first packet. With this packet, they are the times of the report.
     writer.write_packet(Duration::ZERO, headers::marker(), Some("Start of the run"));
@@ -54,18 +54,18 @@ pub(in crate::simulate) fn start(file: File, hosts: &[String]) {
 }
 
 /// Ends the capture, if there is one, and returns the first error that occurred while writing it.
-pub(in crate::simulate) fn finish() -> io::Result<()> {
+pub(crate) fn finish() -> io::Result<()> {
     set_tap(None);
     CAPTURE.take().map_or(Ok(()), |capture| capture.writer.finish())
 }
 
 /// Names an address in the capture, if there is one. The address replaces the host's earlier address.
-pub(in crate::simulate) fn add_host(address: Ipv4Addr, name: &str) {
+pub(crate) fn add_host(address: Ipv4Addr, name: &str) {
     with_capture(|capture| capture.sockets.add_host(&mut capture.writer, address, name));
 }
 
 /// Captures a packet of a real program.
-pub(in crate::simulate) fn record_packet(packet: &TappedPacket<'_>) {
+pub(crate) fn record_packet(packet: &TappedPacket<'_>) {
     with_capture(|capture| capture.record(packet));
 }
 

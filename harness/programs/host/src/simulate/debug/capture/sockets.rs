@@ -9,7 +9,8 @@ use std::time::Duration;
 use netsplit_core::config::node_program::CLIENTS_ADDRESS;
 use netsplit_core::plan::CLIENTS;
 use netsplit_core::recording::log;
-use netsplit_processes::{TappedContent, TappedPacket, TappedSegment};
+use netsplit_processes::TappedContent::{Ack, Datagram, Segment};
+use netsplit_processes::{TappedPacket, TappedSegment};
 use netsplit_runtime::annotations::checks::CHECKS_HOST;
 use netsplit_runtime::net::tap::{SocketAction, SocketEvent};
 
@@ -80,6 +81,7 @@ impl SimulatedSockets {
         let sent = |content| TappedPacket { time, from, to, content, copy_count: usize::from(!is_link_cut) };
         let received = |content| TappedPacket { time, from: to, to: from, content, copy_count: 1 };
         let attempt_key = || (client.0.to_owned(), server.0.to_owned(), server.1);
+        let mut take_attempt = || self.attempts.get_mut(&attempt_key())?.pop_front();
         let (syn, syn_ack, reset) = (TappedSegment::Syn, TappedSegment::SynAck, TappedSegment::Reset);
         match action {
             SocketAction::Connect => {
@@ -87,39 +89,39 @@ impl SimulatedSockets {
                 Vec::new()
             }
             SocketAction::Established => {
-                let start_time = self.attempts.get_mut(&attempt_key()).and_then(VecDeque::pop_front).unwrap_or(time);
+                let start_time = take_attempt().unwrap_or(time);
                 vec![
-                    TappedPacket { time: start_time, copy_count: 1, ..sent(TappedContent::Segment(syn)) },
-                    received(TappedContent::Segment(syn_ack)),
-                    sent(TappedContent::Ack(syn_ack)),
+                    TappedPacket { time: start_time, copy_count: 1, ..sent(Segment(syn)) },
+                    received(Segment(syn_ack)),
+                    sent(Ack(syn_ack)),
                 ]
             }
             SocketAction::Accept => {
-                let start_time = self.attempts.get_mut(&attempt_key()).and_then(VecDeque::pop_front).unwrap_or(time);
+                let start_time = take_attempt().unwrap_or(time);
                 vec![
-                    TappedPacket { time: start_time, ..received(TappedContent::Segment(syn)) },
-                    TappedPacket { copy_count: 1, ..sent(TappedContent::Segment(syn_ack)) },
-                    received(TappedContent::Ack(syn_ack)),
+                    TappedPacket { time: start_time, ..received(Segment(syn)) },
+                    TappedPacket { copy_count: 1, ..sent(Segment(syn_ack)) },
+                    received(Ack(syn_ack)),
                 ]
             }
             SocketAction::Refused | SocketAction::Abandoned => {
-                let Some(start_time) = self.attempts.get_mut(&attempt_key()).and_then(VecDeque::pop_front) else {
+                let Some(start_time) = take_attempt() else {
                     return Vec::new();
                 };
-                let mut packets = vec![TappedPacket { time: start_time, ..sent(TappedContent::Segment(syn)) }];
+                let mut packets = vec![TappedPacket { time: start_time, ..sent(Segment(syn)) }];
                 if matches!(action, SocketAction::Refused) && !is_link_cut {
-                    packets.push(received(TappedContent::Segment(reset)));
+                    packets.push(received(Segment(reset)));
                 }
                 packets
             }
-            SocketAction::Write(bytes) => vec![sent(TappedContent::Segment(TappedSegment::Data(bytes)))],
-            SocketAction::Read(bytes) => vec![sent(TappedContent::Ack(TappedSegment::Data(bytes)))],
-            SocketAction::Shutdown | SocketAction::Close => vec![sent(TappedContent::Segment(TappedSegment::Fin))],
-            SocketAction::ReadEnd => vec![sent(TappedContent::Ack(TappedSegment::Fin))],
-            SocketAction::Reset => vec![received(TappedContent::Segment(reset))],
+            SocketAction::Write(bytes) => vec![sent(Segment(TappedSegment::Data(bytes)))],
+            SocketAction::Read(bytes) => vec![sent(Ack(TappedSegment::Data(bytes)))],
+            SocketAction::Shutdown | SocketAction::Close => vec![sent(Segment(TappedSegment::Fin))],
+            SocketAction::ReadEnd => vec![sent(Ack(TappedSegment::Fin))],
+            SocketAction::Reset => vec![received(Segment(reset))],
             SocketAction::Datagram(bytes, copy_count) => {
                 let copy_count = if is_link_cut { 0 } else { copy_count };
-                vec![TappedPacket { copy_count, ..sent(TappedContent::Datagram(bytes)) }]
+                vec![TappedPacket { copy_count, ..sent(Datagram(bytes)) }]
             }
         }
     }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
-use netsplit_processes::{TappedContent, TappedPacket, TappedSegment};
+use netsplit_processes::TappedSegment::{Data, Fin, Reset, Syn, SynAck};
+use netsplit_processes::{TappedContent, TappedPacket};
 
 use super::headers::{self, ACK, FIN, MAX_SEGMENT_BYTES, PSH, RST, SYN, TcpHeader};
 
@@ -36,7 +37,7 @@ impl Connections {
     /// Passes the time and the bytes of each IP packet that `packet` consists of to `emit`.
     pub(super) fn encode(&mut self, packet: &TappedPacket<'_>, emit: &mut dyn FnMut(Duration, Vec<u8>)) {
         let TappedPacket { time, from, to, content, .. } = *packet;
-        if matches!(content, TappedContent::Segment(TappedSegment::Syn)) {
+        if matches!(content, TappedContent::Segment(Syn)) {
             self.open_direction(from, to);
             self.open_direction(to, from);
         }
@@ -52,18 +53,15 @@ impl Connections {
                 (sequence_number, Some(segment))
             }
             TappedContent::Retransmission(segment, offset) => (advance(outgoing.next_to_arrive, offset), Some(segment)),
-            TappedContent::InjectedReset => (outgoing.next_to_send, Some(TappedSegment::Reset)),
+            TappedContent::InjectedReset => (outgoing.next_to_send, Some(Reset)),
             // The response to a SYN acknowledges it, and a reset is never acknowledged.
-            TappedContent::Ack(TappedSegment::Syn | TappedSegment::Reset)
-            | TappedContent::Datagram(_)
-            | TappedContent::PortUnreachable => return,
+            TappedContent::Ack(Syn | Reset) | TappedContent::Datagram(_) | TappedContent::PortUnreachable => return,
             TappedContent::Ack(segment) => {
                 incoming.next_to_arrive = advance(incoming.next_to_arrive, segment.sequence_length());
                 (outgoing.next_to_send, None)
             }
         };
-        let is_response_to_syn = matches!(segment, Some(TappedSegment::SynAck | TappedSegment::Reset))
-            && incoming.next_to_arrive == incoming.initial;
+        let is_response_to_syn = matches!(segment, Some(SynAck | Reset)) && incoming.next_to_arrive == incoming.initial;
         incoming.next_to_arrive = advance(incoming.next_to_arrive, usize::from(is_response_to_syn));
         let time = time.max(outgoing.last_time);
         (outgoing.last_time, incoming.last_time) = (time, time);
@@ -76,11 +74,11 @@ impl Connections {
         };
         match segment {
             None => emit_segment(ACK, &[]),
-            Some(TappedSegment::Syn) => emit_segment(SYN, &[]),
-            Some(TappedSegment::SynAck) => emit_segment(SYN | ACK, &[]),
-            Some(TappedSegment::Fin) => emit_segment(FIN | ACK, &[]),
-            Some(TappedSegment::Reset) => emit_segment(RST | ACK, &[]),
-            Some(TappedSegment::Data(bytes)) => {
+            Some(Syn) => emit_segment(SYN, &[]),
+            Some(SynAck) => emit_segment(SYN | ACK, &[]),
+            Some(Fin) => emit_segment(FIN | ACK, &[]),
+            Some(Reset) => emit_segment(RST | ACK, &[]),
+            Some(Data(bytes)) => {
                 let mut payloads = bytes.chunks(MAX_SEGMENT_BYTES.into());
                 while let Some(payload) = payloads.next() {
                     emit_segment(if payloads.len() == 0 { PSH | ACK } else { ACK }, payload);

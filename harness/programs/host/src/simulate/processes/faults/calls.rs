@@ -125,8 +125,7 @@ impl ProgramsState {
             return true;
         }
         let Some(connection) = self.transport.connection_of(end) else { return false };
-        let nodes = self.node_at(connection.caller_address).zip(self.node_at(connection.server_address));
-        let Some((caller_index, server_index)) = nodes else { return false };
+        let Some((caller_index, server_index)) = self.nodes_of(&connection) else { return false };
         let calls = &mut self.faults.calls;
         let reader = calls.readers.entry(connection.caller_end).or_insert_with(|| ConnectionReader {
             requests: RequestReader::new(connection.server_address.port()),

@@ -56,8 +56,7 @@ impl ProgramsState {
 
     fn select_connections(&self, fault: &ConnectionFault) -> Vec<OpenConnection> {
         let is_on_link = |connection: &OpenConnection| {
-            let nodes = self.node_at(connection.caller_address).zip(self.node_at(connection.server_address));
-            nodes.is_some_and(|(caller, server)| {
+            self.nodes_of(connection).is_some_and(|(caller, server)| {
                 fault.link.contains(caller, server) || fault.link.contains(server, caller)
             })
         };

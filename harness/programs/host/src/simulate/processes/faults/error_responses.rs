@@ -50,7 +50,7 @@ pub(super) fn build_error(
         (Protocol::Http, CallPhase::Request) => http_error("503 Service Unavailable"),
         (Protocol::Http, CallPhase::Response) => http_error("502 Bad Gateway"),
         (Protocol::Redis, CallPhase::Request) => {
-            let is_whole = batch.ends_with_message && !responses.in_redis_transaction();
+            let is_whole = batch.ends_with_message && !responses.in_redis_transaction;
             return reject_redis_commands(&batch.requests).filter(|_| is_whole).map(ErrorResponse::Reply);
         }
         (Protocol::Redis, CallPhase::Response) => b"-ERR Connection reset by peer\r\n".to_vec(),

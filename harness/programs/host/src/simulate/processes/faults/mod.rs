@@ -33,7 +33,7 @@ use netsplit_core::config::{Mounts, ProgramCluster};
 use netsplit_core::plan::{CLIENTS, Plan};
 use netsplit_nemesis::inject::ProgramFaultEvent;
 use netsplit_nemesis::{Fault, Step};
-use netsplit_processes::Event;
+use netsplit_processes::{Event, OpenConnection};
 use netsplit_programs::exec::COMMAND_HOST;
 
 use super::engine::{Programs, ProgramsState};
@@ -177,9 +177,14 @@ impl ProgramsState {
     fn node_at(&self, address: SocketAddrV4) -> Option<usize> {
         self.transport.node_at(*address.ip()).map(|node| node.0).filter(|index| is_node(&self.nodes[*index].name))
     }
+
+    /// Returns the indexes of a connection's caller and server, if both are nodes.
+    fn nodes_of(&self, connection: &OpenConnection) -> Option<(usize, usize)> {
+        self.node_at(connection.caller_address).zip(self.node_at(connection.server_address))
+    }
 }
 
 /// Returns whether a host belongs to the system under test. The other hosts run client programs and commands.
-fn is_node(host: &str) -> bool {
+pub(super) fn is_node(host: &str) -> bool {
     ![CLIENTS, COMMAND_HOST].contains(&host)
 }

@@ -29,18 +29,14 @@ pub(super) struct ResponseReader {
     skip_bytes: usize,
     /// Whether the reader can no longer match responses to requests.
     has_given_up: bool,
-    in_redis_transaction: bool,
+    /// Whether the caller has sent `MULTI` or `WATCH` to Redis, and has not ended the transaction.
+    pub(super) in_redis_transaction: bool,
 }
 
 impl ResponseReader {
     /// Returns whether the server has responded to all requests and is not in the middle of a message.
     pub(super) fn is_idle(&self) -> bool {
         !self.has_given_up && self.pending_count == 0 && self.buffer.is_empty() && self.skip_bytes == 0
-    }
-
-    /// Returns whether the caller has sent `MULTI` or `WATCH` to Redis, and has not ended the transaction.
-    pub(super) fn in_redis_transaction(&self) -> bool {
-        self.in_redis_transaction
     }
 
     /// Records that the server will receive `batch`.

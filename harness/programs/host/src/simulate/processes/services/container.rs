@@ -19,16 +19,16 @@ const HOME_DIR: &str = "/node";
 const PYTHON_PATH: &str = "/usr/local/bin/python";
 
 /// The programs and the initial file system of a service's node.
-pub(in crate::simulate::processes) struct Container {
-    pub(in crate::simulate::processes) program: Program,
-    pub(in crate::simulate::processes) prepare_program: Option<Program>,
+pub(crate) struct Container {
+    pub(crate) program: Program,
+    pub(crate) prepare_program: Option<Program>,
     /// The entries of a new disk, in the order in which they are created.
-    pub(in crate::simulate::processes) entries: Vec<(PathBuf, InitialEntry)>,
+    pub(crate) entries: Vec<(PathBuf, InitialEntry)>,
 }
 
 impl Container {
     /// Returns `None` if `node` does not run a service of the application.
-    pub(in crate::simulate::processes) fn new(
+    pub(crate) fn new(
         cluster: &ProgramCluster,
         node: &str,
         node_program: &NodeProgram,
@@ -74,7 +74,7 @@ fn list_entries(service: &Service, project_dir: &Path, working_dir: &Path) -> Ve
 
 impl ProgramsState {
     /// Makes the service names, aliases and fixed addresses of an application reachable from every node.
-    pub(in crate::simulate::processes) fn register_host_names(&mut self, cluster: &ProgramCluster) {
+    pub(crate) fn register_host_names(&mut self, cluster: &ProgramCluster) {
         if cluster.application.dns_server {
             self.engine.enable_dns_server();
         }
@@ -93,15 +93,12 @@ impl ProgramsState {
     }
 
     /// Returns whether `address` is a fixed address of a service other than the address of its node.
-    pub(in crate::simulate::processes) fn is_extra_address(&self, address: Ipv4Addr) -> bool {
+    pub(crate) fn is_extra_address(&self, address: Ipv4Addr) -> bool {
         self.services.nodes.values().any(|node| node.definition.addresses.iter().skip(1).any(|extra| *extra == address))
     }
 
     /// Creates the mounts, directories and files of a service on its node's new disk.
-    pub(in crate::simulate::processes) fn create_service_files(
-        &mut self,
-        node_index: usize,
-    ) -> Result<(), ProgramError> {
+    pub(crate) fn create_service_files(&mut self, node_index: usize) -> Result<(), ProgramError> {
         let node = &self.nodes[node_index];
         for (path, entry) in &node.initial_entries {
             self.engine.create_entry(node.id, &node.program, path, entry).map_err(|error| ProgramError::File {
@@ -117,7 +114,7 @@ impl ProgramsState {
     }
 
     /// Discards what a container loses in a restart: its process IDs, its shared memory and its tmpfs mounts.
-    pub(in crate::simulate::processes) fn reset_container(&mut self, node_index: usize) -> Result<(), Error> {
+    pub(crate) fn reset_container(&mut self, node_index: usize) -> Result<(), Error> {
         let (node, service) = (&self.nodes[node_index], self.services.nodes.get(&node_index));
         let Some(service) = service.filter(|_| node.start_count > 0 && !self.services.is_legacy) else {
             return Ok(());
@@ -131,7 +128,7 @@ impl ProgramsState {
     }
 
     /// Makes `python` an alias of `python3` on a node that lacks it. Images have both, but many hosts do not.
-    pub(in crate::simulate::processes) fn provide_python(&mut self, node_index: usize) {
+    pub(crate) fn provide_python(&mut self, node_index: usize) {
         if self.find_program(node_index, "python").is_none()
             && let Some(python3) = self.find_program(node_index, "python3")
         {
@@ -149,7 +146,7 @@ impl ProgramsState {
     }
 
     /// Converts an error from starting a node's program. For a service, the result names the service and the fix.
-    pub(in crate::simulate::processes) fn start_error(&self, node_index: usize, error: Error) -> ProgramError {
+    pub(crate) fn start_error(&self, node_index: usize, error: Error) -> ProgramError {
         match error {
             Error::NotStarted { program, error } if self.services.contains(node_index) => self.startup_error(
                 node_index,

@@ -180,13 +180,13 @@ impl Services {
 
 impl ProgramsState {
     /// Records that a node has responded to the config's `health_check` request.
-    pub(in crate::simulate::processes) fn record_passed_request_check(&mut self) {
+    pub(crate) fn record_passed_request_check(&mut self) {
         self.services.pending_request_checks -= 1;
         self.services.last_ready_at = self.engine.now();
     }
 
     /// Returns whether all services are ready, and at most `max_pending_checks` request checks have not passed yet.
-    pub(in crate::simulate::processes) fn are_services_ready(&self, max_pending_checks: usize) -> bool {
+    pub(crate) fn are_services_ready(&self, max_pending_checks: usize) -> bool {
         self.services.pending_request_checks <= max_pending_checks
             && self.services.nodes.values().all(|node| node.phase >= Phase::Ready)
     }

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use self::ReadError::{Incomplete, UnknownProtocol};
+
 use super::request_names::Request;
 
 /// The number of bytes at the start of a database message that determine its name.
@@ -145,12 +147,12 @@ impl RequestReader {
             let skipped_bytes = self.skip_bytes.min(rest.len());
             self.skip_bytes -= skipped_bytes;
             rest = &rest[skipped_bytes..];
-            match if rest.is_empty() { Err(ReadError::Incomplete) } else { self.read_message(rest) } {
+            match if rest.is_empty() { Err(Incomplete) } else { self.read_message(rest) } {
                 Ok((length, request)) => {
                     self.skip_bytes = length;
                     requests.extend(request);
                 }
-                Err(ReadError::Incomplete) if rest.len() <= MAX_BUFFERED_BYTES => {
+                Err(Incomplete) if rest.len() <= MAX_BUFFERED_BYTES => {
                     self.buffer = rest.to_vec();
                     return requests;
                 }
@@ -166,9 +168,9 @@ impl RequestReader {
             State::Start => self.detect_protocol(bytes),
             State::HttpHead => self.read_http_head(bytes),
             State::HttpChunk => {
-                let (line, line_bytes) = read_until(bytes, "\r\n")?;
+                let (line, line_bytes) = read_line(bytes)?;
                 let size = usize::from_str_radix(line.split(';').next().unwrap_or_default().trim(), 16);
-                let size = size.map_err(|_| ReadError::UnknownProtocol)?;
+                let size = size.map_err(|_| UnknownProtocol)?;
                 if size == 0 {
                     self.state = State::HttpTrailer;
                     return Ok((line_bytes, None));
@@ -176,7 +178,7 @@ impl RequestReader {
                 Ok((size.saturating_add(line_bytes + 2), None))
             }
             State::HttpTrailer => {
-                let (line, line_bytes) = read_until(bytes, "\r\n")?;
+                let (line, line_bytes) = read_line(bytes)?;
                 self.state = if line.is_empty() { State::HttpHead } else { State::HttpTrailer };
                 Ok((line_bytes, None))
             }
@@ -193,7 +195,7 @@ impl RequestReader {
             }
             State::Postgres => self.read_postgres(bytes),
             State::Mysql => self.read_mysql(bytes),
-            State::Opaque => Err(ReadError::UnknownProtocol),
+            State::Opaque => Err(UnknownProtocol),
         }
     }
 
@@ -206,14 +208,14 @@ impl RequestReader {
                 self.state = match [code[0], code[1]] {
                     POSTGRES_NEGOTIATION => State::Start,
                     [0, 3] => State::Postgres,
-                    _ => return Err(ReadError::UnknownProtocol),
+                    _ => return Err(UnknownProtocol),
                 };
                 self.tags.extend((self.state == State::Postgres).then_some(0));
                 return Ok((usize::from(u16::from_be_bytes([*high, *low])).max(1), None));
             }
-            [0, ..] if bytes.len() < 6 => return Err(ReadError::Incomplete),
+            [0, ..] if bytes.len() < 6 => return Err(Incomplete),
             _ if HTTP_METHODS.iter().any(is_start_of) => State::HttpHead,
-            _ => return Err(ReadError::UnknownProtocol),
+            _ => return Err(UnknownProtocol),
         };
         Ok((0, None))
     }
@@ -221,12 +223,12 @@ impl RequestReader {
     fn read_http_head(&mut self, bytes: &[u8]) -> ReadResult {
         // A connection can switch to another protocol, such as WebSocket.
         if !bytes[0].is_ascii_uppercase() {
-            return Err(ReadError::UnknownProtocol);
+            return Err(UnknownProtocol);
         }
         let mut headers = [httparse::EMPTY_HEADER; 256];
         let mut head = httparse::Request::new(&mut headers);
-        let status = head.parse(bytes).map_err(|_| ReadError::UnknownProtocol)?;
-        let httparse::Status::Complete(head_bytes) = status else { return Err(ReadError::Incomplete) };
+        let status = head.parse(bytes).map_err(|_| UnknownProtocol)?;
+        let httparse::Status::Complete(head_bytes) = status else { return Err(Incomplete) };
         let header = |name: &str| {
             str::from_utf8(head.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name))?.value).ok()
         };
@@ -240,8 +242,8 @@ impl RequestReader {
     }
 
     fn read_postgres(&mut self, bytes: &[u8]) -> ReadResult {
-        let (&[tag, length @ ..], rest) = bytes.split_first_chunk::<5>().ok_or(ReadError::Incomplete)?;
-        let body_bytes = (u32::from_be_bytes(length) as usize).checked_sub(4).ok_or(ReadError::UnknownProtocol)?;
+        let (&[tag, length @ ..], rest) = bytes.split_first_chunk::<5>().ok_or(Incomplete)?;
+        let body_bytes = (u32::from_be_bytes(length) as usize).checked_sub(4).ok_or(UnknownProtocol)?;
         let mut strings = read_prefix(rest, body_bytes)?.split(|byte| *byte == 0);
         let (first, second) = (strings.next().unwrap_or_default(), strings.next().unwrap_or_default());
         self.tags.push(tag);
@@ -262,12 +264,12 @@ impl RequestReader {
         const COM_STMT_PREPARE: u8 = 0x16;
         const COM_STMT_EXECUTE: u8 = 0x17;
         const SSL_REQUEST_BYTES: usize = 32;
-        let (&[low, middle, high, number], rest) = bytes.split_first_chunk::<4>().ok_or(ReadError::Incomplete)?;
+        let (&[low, middle, high, number], rest) = bytes.split_first_chunk::<4>().ok_or(Incomplete)?;
         let body_bytes = u32::from_le_bytes([low, middle, high, 0]) as usize;
         let body = read_prefix(rest, body_bytes)?;
         self.tags.extend(body.first().filter(|_| number == 0));
         let request = match (number, body) {
-            (1, _) if body_bytes == SSL_REQUEST_BYTES => return Err(ReadError::UnknownProtocol),
+            (1, _) if body_bytes == SSL_REQUEST_BYTES => return Err(UnknownProtocol),
             (0, [COM_QUERY, statement @ ..]) => Some(Request::sql(statement)),
             (0, [COM_STMT_PREPARE, statement @ ..]) => {
                 self.unnamed_statement = Some(Request::sql(statement));
@@ -287,23 +289,22 @@ impl RequestReader {
     }
 }
 
-/// Returns the text before `terminator`, and the number of bytes up to the end of the terminator.
-fn read_until(bytes: &[u8], terminator: &str) -> Result<(String, usize), ReadError> {
-    let index = bytes.windows(terminator.len()).position(|window| window == terminator.as_bytes());
-    let index = index.ok_or(ReadError::Incomplete)?;
-    Ok((String::from_utf8_lossy(&bytes[..index]).into_owned(), index + terminator.len()))
+/// Returns the text before the first CRLF, and the number of bytes up to the end of the CRLF.
+fn read_line(bytes: &[u8]) -> Result<(String, usize), ReadError> {
+    let index = bytes.windows(2).position(|window| window == b"\r\n").ok_or(Incomplete)?;
+    Ok((String::from_utf8_lossy(&bytes[..index]).into_owned(), index + 2))
 }
 
 /// Reads a line such as `$5`. Returns its number and its length in bytes.
 fn read_redis_length(bytes: &[u8], marker: char) -> Result<(usize, usize), ReadError> {
-    let (line, line_bytes) = read_until(bytes, "\r\n")?;
+    let (line, line_bytes) = read_line(bytes)?;
     let number = line.strip_prefix(marker).and_then(|digits| digits.parse().ok());
-    Ok((number.ok_or(ReadError::UnknownProtocol)?, line_bytes))
+    Ok((number.ok_or(UnknownProtocol)?, line_bytes))
 }
 
 /// Returns the start of a body that has `body_bytes` bytes.
 fn read_prefix(bytes: &[u8], body_bytes: usize) -> Result<&[u8], ReadError> {
-    bytes.get(..body_bytes.min(PREFIX_BYTES)).ok_or(ReadError::Incomplete)
+    bytes.get(..body_bytes.min(PREFIX_BYTES)).ok_or(Incomplete)
 }
 
 #[cfg(test)]
