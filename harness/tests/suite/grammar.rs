@@ -141,3 +141,12 @@ fn open_passes_the_report_to_the_browser() {
         run_expecting_exit(0, netsplit().args(arguments.split(' ')).current_dir(&dir).env("BROWSER", "/missing"));
     assert!(output.stderr.contains("/o/redis-register-none-0/report.html"), "{}", output.stderr);
 }
+
+#[test]
+fn the_line_of_a_seed_names_its_anomaly_in_one_word() {
+    let arguments = format!("run --no-shrink redis-stale-cache {TINY} --nemesis none --seeds 0..2 -o o");
+    let output = run_in(&TempDir::new().unwrap(), 1, &arguments).stdout;
+
+    let line = output.lines().find(|line| line.starts_with("seed 0 ")).expect("each seed has a line");
+    assert!(line.contains(" stale-read · "), "{line}");
+}

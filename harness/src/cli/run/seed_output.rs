@@ -75,7 +75,8 @@ fn print_text(run: &FinishedRun, layout: Layout) {
     }
 
     let subject = match &run.anomaly_name {
-        Some(name) => name.clone(),
+        // Scripts look for names such as `stale-read`.
+        Some(name) => name.to_lowercase().replace(' ', "-"),
         None if run.assessment.guarantees().is_empty() => "no guarantee was checked".to_owned(),
         None => assessment_text::guarantees(&run.assessment),
     };
