@@ -84,6 +84,6 @@ pub mod variant;
 #[doc(hidden)]
 pub use config as cluster;
 pub use netsplit_config as config;
-pub use netsplit_config::{date, suggestions, untrusted};
+pub use netsplit_input::{date, suggestions, untrusted};
 #[cfg(test)]
 use netsplit_systems as _;

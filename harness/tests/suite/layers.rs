@@ -69,7 +69,7 @@ fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
 
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
-    const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "platform"];
+    const FOUNDATION_CRATES: [&str; 6] = ["checker", "runtime", "nemesis", "workloads", "platform", "input"];
     let layers: [(&str, &[&str]); 12] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),

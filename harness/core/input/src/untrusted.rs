@@ -171,7 +171,7 @@ mod tests {
         fs::write(&path, b"\xff\xfe1\0 ").unwrap();
         assert!(read_text(&path, 9).is_err_and(|error| error.to_string().contains("UTF-16")));
         fs::write(&path, "{\"a\\nb\": 1}").unwrap();
-        let error = read_json::<crate::node_program::NodeProgram>(&path).expect_err("it has another field").to_string();
+        let error = read_json::<std::ops::Range<u8>>(&path).expect_err("it has another field").to_string();
         assert!(error.contains("`a\\nb`") && !error.contains('\n'), "{error}");
     }
 }

@@ -32,10 +32,3 @@ impl crate::maelstrom::Maelstrom {
         self.into_cluster(command, nodes)
     }
 }
-
-impl crate::suggestions::UnknownNameError {
-    #[doc(hidden)]
-    pub fn what(&self) -> String {
-        self.short_message()
-    }
-}

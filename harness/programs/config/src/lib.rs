@@ -19,13 +19,11 @@
 //! | `identity` | The hashes of programs and files, which a capsule stores |
 //! | `format` | The behavior of the clients in each plan format |
 //! | [`drills`] | The names of the short runs that grade a config with an `api` |
-//! | [`untrusted`], [`suggestions`], [`date`] | Limits, error messages and dates for every file that users write |
 
 pub mod application;
 pub mod built_in;
 pub mod clients;
 mod compat;
-pub mod date;
 pub mod drills;
 pub mod external;
 mod format;
@@ -40,15 +38,14 @@ pub mod plugin;
 pub mod request;
 pub mod request_config;
 mod string_or_list;
-pub mod suggestions;
 pub mod template;
-pub mod untrusted;
 pub mod words;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 use std::time::Duration;
 
+use netsplit_input::{date, suggestions, untrusted};
 use netsplit_runtime::system::Level;
 use serde::{Deserialize, Deserializer, Serialize};
 
