@@ -69,7 +69,7 @@ pub(crate) const NEVER: usize = usize::MAX;
 
 /// Returns whether the system confirmed that a write took effect.
 pub fn is_acknowledged(write: &Operation<'_>) -> bool {
-    matches!(write.outcome(), Outcome::Ok(response) if response.as_refused().is_none())
+    write.accepted_response().is_some()
 }
 
 impl<'h> Data<'h> {
@@ -92,7 +92,7 @@ impl<'h> Data<'h> {
             if operation.f() == "txn" {
                 data.add_transaction(operation, is_settled);
             } else {
-                data.objects.entry(&operation.invocation.key).or_default().add(kind, operation, is_settled);
+                data.objects.entry(operation.key()).or_default().add(kind, operation, is_settled);
             }
         }
 
@@ -115,11 +115,11 @@ impl<'h> Data<'h> {
 
     fn add_transaction(&mut self, operation: Operation<'h>, is_settled: bool) {
         let function = if self.kind == DataType::List { "append" } else { "w" };
-        for (key, element) in transaction_steps(&operation.invocation.value, function) {
+        for (key, element) in transaction_steps(operation.argument(), function) {
             self.objects.entry(key).or_default().add_write(operation, element, None);
         }
 
-        let Outcome::Ok(response) = operation.outcome() else { return };
+        let Some(response) = operation.response() else { return };
         for (key, value) in transaction_steps(response, "r") {
             self.objects.entry(key).or_default().reads.push(Read { operation, value, is_settled });
         }
@@ -139,12 +139,12 @@ pub fn transaction_steps<'v>(
 
 impl<'h> Object<'h> {
     fn add(&mut self, kind: DataType, operation: Operation<'h>, is_settled: bool) {
-        let argument = &operation.invocation.value;
+        let argument = operation.argument();
         self.claim_count += usize::from(operation.f() == "claim");
 
         match (kind, operation.f()) {
             (_, "read") => {
-                if let Outcome::Ok(value) = operation.outcome() {
+                if let Some(value) = operation.response() {
                     self.reads.push(Read { operation, value: value.as_refused().unwrap_or(value), is_settled });
                 }
             }

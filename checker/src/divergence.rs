@@ -32,11 +32,7 @@ fn find(key: &Value, object: &Object<'_>) -> Option<Evidence> {
         .find(|read| read.value != first.value && !(read.is_empty() && first.is_empty()) && !is_excused(read))?;
 
     let reads = [first, second].map(|read| (read.operation.index(), read.value.clone()));
-    let evidence = Evidence {
-        anomaly: "divergence".to_owned(),
-        operations: reads.iter().map(|(index, _)| *index).collect(),
-        key: key.to_key_string(),
-        ..Evidence::default()
-    };
-    Some(Finding::new(Box::new(ReplicaAnomaly::Diverged { reads, writes: None }), evidence).evidence().clone())
+    let evidence =
+        Evidence { culprit: None, ..Evidence::new("divergence", key, reads.iter().map(|(index, _)| *index)) };
+    Some(Finding::new(ReplicaAnomaly::Diverged { reads, writes: None }, evidence).evidence().clone())
 }

@@ -10,15 +10,20 @@ pub(crate) struct WordHasher(u64);
 /// Builds [`WordHasher`]s.
 pub(crate) type BuildWordHasher = BuildHasherDefault<WordHasher>;
 
+/// A hash map that uses [`WordHasher`].
+pub(crate) type HashMap<K, V> = hashbrown::HashMap<K, V, BuildWordHasher>;
+
+/// A hash set that uses [`WordHasher`].
+pub(crate) type HashSet<T> = hashbrown::HashSet<T, BuildWordHasher>;
+
 const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
 
 impl Hasher for WordHasher {
     fn write(&mut self, bytes: &[u8]) {
-        let mut words = bytes.chunks_exact(8);
-        for word in &mut words {
-            self.write_u64(u64::from_le_bytes(word.try_into().expect("a chunk has eight bytes")));
+        let (words, rest) = bytes.as_chunks();
+        for word in words {
+            self.write_u64(u64::from_le_bytes(*word));
         }
-        let rest = words.remainder();
         if !rest.is_empty() {
             let mut padded_word = [0; 8];
             padded_word[..rest.len()].copy_from_slice(rest);

@@ -49,23 +49,13 @@ impl Budget {
         Budget { limits, object_count: object_count.max(1) as u64, ..self }
     }
 
-    /// Returns the remaining time.
-    fn time_left(&self) -> Duration {
-        self.limits.time.saturating_sub(self.start_time.elapsed())
-    }
-
-    /// Returns the cause for an unknown verdict if `bytes` exceeds the memory limit.
-    pub(crate) fn memory_limit_cause(&self, bytes: usize) -> Option<Cause> {
-        (bytes as u64 > self.limits.bytes).then_some(Cause::Memory(self.limits.bytes))
-    }
-
-    /// Returns the cause for an unknown verdict if the time limit has passed.
-    pub(crate) fn time_limit_cause(&self) -> Option<Cause> {
-        self.time_left().is_zero().then_some(Cause::Time(self.limits.time))
+    /// Returns an error if `bytes` exceeds the memory limit.
+    pub(crate) fn check_memory(&self, bytes: usize) -> Result<(), Cause> {
+        if bytes as u64 > self.limits.bytes { Err(Cause::Memory(self.limits.bytes)) } else { Ok(()) }
     }
 
     /// Returns an error if the time limit has passed.
     pub(crate) fn check_deadline(&self) -> Result<(), Cause> {
-        self.time_limit_cause().map_or(Ok(()), Err)
+        if self.start_time.elapsed() >= self.limits.time { Err(Cause::Time(self.limits.time)) } else { Ok(()) }
     }
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::compat::in_verdict::*;
 use crate::data::DataType;
 use crate::finding::{Finding, append_findings};
+use crate::history::PairingError;
 use crate::linearizable::Engine;
 use crate::{CompactHistory, History, Limits, Value};
 
@@ -249,9 +250,16 @@ pub fn catch_panic(check: impl FnOnce() -> Verdict) -> Verdict {
 }
 
 /// Converts a pairing error into an unknown verdict.
-impl From<crate::history::PairingError> for Verdict {
-    fn from(error: crate::history::PairingError) -> Verdict {
+impl From<PairingError> for Verdict {
+    fn from(error: PairingError) -> Verdict {
         Verdict::undecided(error.to_string())
+    }
+}
+
+/// Converts a reached limit into an unknown verdict.
+impl From<Cause> for Verdict {
+    fn from(cause: Cause) -> Verdict {
+        Verdict::Unknown(cause)
     }
 }
 

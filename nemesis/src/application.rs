@@ -4,8 +4,10 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
+pub use crate::episodes::fault_per_episode as lasting_faults;
 use crate::episodes::{Episode, fault_per_episode, generate_episodes, into_schedule};
 use crate::target::TargetSpec;
+use crate::target::TargetSpec::{AllNodes, OneNode};
 use crate::{Fault, Nemesis, Phase, Schedule, Skew, Target};
 
 /// Resets connections while both ends keep running, as a load balancer or a proxy does when it restarts.
@@ -15,7 +17,7 @@ pub const RESET: Nemesis = Nemesis {
     families: &["connection"],
     schedule: |rng, cluster, phase| {
         brief_faults(rng, phase, |rng| Fault::Reset {
-            hosts: TargetSpec::OneNode.select(rng, cluster),
+            hosts: OneNode.select(rng, cluster),
             peers: Vec::new(),
             connection: random_connection(rng),
         })
@@ -29,7 +31,7 @@ pub const BLACK_HOLE: Nemesis = Nemesis {
     families: &["connection"],
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| Fault::BlackHole {
-            hosts: TargetSpec::OneNode.select(rng, cluster),
+            hosts: OneNode.select(rng, cluster),
             peers: Vec::new(),
             connection: random_connection(rng),
         })
@@ -42,7 +44,7 @@ pub const STOP: Nemesis = Nemesis {
     about: "stops one node with SIGTERM, kills it after a grace period, and restarts it (real programs)",
     families: &["stop"],
     schedule: |rng, cluster, phase| {
-        fault_per_episode(rng, phase, |rng| Fault::graceful_stop(TargetSpec::OneNode.select(rng, cluster)))
+        fault_per_episode(rng, phase, |rng| Fault::graceful_stop(OneNode.select(rng, cluster)))
     },
 };
 
@@ -64,7 +66,7 @@ pub const KILL_CHILD: Nemesis = Nemesis {
     families: &["kill-child"],
     schedule: |rng, cluster, phase| {
         brief_faults(rng, phase, |rng| Fault::KillChild {
-            hosts: TargetSpec::OneNode.select(rng, cluster),
+            hosts: OneNode.select(rng, cluster),
             child: rng.random_range(0..12),
         })
     },
@@ -76,7 +78,7 @@ pub const CLOCK_STEP: Nemesis = Nemesis {
     about: "sets the clock of one node or all nodes ahead or back by a minute to a day",
     families: &["skew"],
     schedule: |rng, cluster, phase| {
-        let target_specs = [TargetSpec::OneNode, TargetSpec::OneNode, TargetSpec::AllNodes];
+        let target_specs = [OneNode, OneNode, AllNodes];
         fault_per_episode(rng, phase, |rng| {
             let step_ms = 60_000 * CLOCK_STEP_MINUTES.choose(rng).expect("the list is not empty");
             let clock = Skew::Jump(if rng.random() { step_ms } else { -step_ms });
@@ -96,7 +98,7 @@ pub const DNS: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| {
         let mut faults = Vec::new();
         for Episode { at_ms, lasts_ms } in generate_episodes(rng, phase) {
-            let hosts = TargetSpec::select_from_any(&[TargetSpec::OneNode, TargetSpec::AllNodes], rng, cluster);
+            let hosts = TargetSpec::select_from_any(&[OneNode, AllNodes], rng, cluster);
             faults.push((at_ms, lasts_ms, Fault::Dns { hosts: hosts.clone() }));
             // A program with a connection pool looks up a name only when it has to reconnect.
             faults.push((at_ms, lasts_ms, Fault::Reset { hosts, peers: Vec::new(), connection: None }));
@@ -112,7 +114,7 @@ pub const NEW_ADDRESS: Nemesis = Nemesis {
     families: &["new-address"],
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| Fault::Stop {
-            hosts: TargetSpec::OneNode.select(rng, cluster),
+            hosts: OneNode.select(rng, cluster),
             grace_ms: None,
             version: None,
             new_address: true,
@@ -168,11 +170,6 @@ pub fn spread_over_phase(rng: &mut ChaCha8Rng, phase: Phase, faults: Vec<Fault>)
         let at_ms = slot_index * slot_ms + rng.random_range(slot_ms / 4..=slot_ms / 2);
         (at_ms, rng.random_range(DEPLOY_DOWNTIME_MS).min(slot_ms / 2).max(1), fault)
     }))
-}
-
-/// Generates a schedule of long faults with fault-free periods between them.
-pub fn lasting_faults(rng: &mut ChaCha8Rng, phase: Phase, generate: impl FnMut(&mut ChaCha8Rng) -> Fault) -> Schedule {
-    fault_per_episode(rng, phase, generate)
 }
 
 /// Generates a schedule of faults that act once. The rest of each episode is left for recovery.

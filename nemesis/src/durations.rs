@@ -11,6 +11,7 @@ use crate::application::{KILL_CHILD, RESET, ROLLING_DEPLOY};
 #[doc(hidden)]
 pub use crate::compat::in_lengths::*;
 use crate::crash::{FAST_RESTART, STAGGERED_RESTART};
+use crate::each_node::{ISOLATE_EACH, POWER_OFF_EACH};
 use crate::interleave::INTERLEAVE;
 use crate::power::BLACKOUT;
 use crate::{Nemesis, Schedule, Step};
@@ -22,8 +23,8 @@ const DURATION_BOUNDARIES_MS: [u64; 9] = [100, 200, 400, 800, 1600, 3500, 7000, 
 const FIXED_TIMING_NEMESES: [&str; 11] = [
     crate::chain::CHAIN.name,
     crate::disk_speeds::DISK_SPEEDS.name,
-    crate::each_node::ISOLATE_EACH.name,
-    crate::each_node::POWER_OFF_EACH.name,
+    ISOLATE_EACH.name,
+    POWER_OFF_EACH.name,
     RESET.name,
     KILL_CHILD.name,
     ROLLING_DEPLOY.name,

@@ -65,7 +65,7 @@ fn add_burst(rng: &mut ChaCha8Rng, (from_ms, to_ms): (u64, u64), unit_ms: u64, e
 }
 
 /// Generates a schedule with one fault per episode.
-pub(crate) fn fault_per_episode(
+pub fn fault_per_episode(
     rng: &mut ChaCha8Rng,
     phase: Phase,
     mut generate_fault: impl FnMut(&mut ChaCha8Rng) -> Fault,

@@ -65,7 +65,7 @@ impl Fault {
             {
                 ("the period in milliseconds", *period_ms, *PERIOD_RANGE_MS.start(), *PERIOD_RANGE_MS.end())
             }
-            Fault::Skew { clock: Skew::Strobe(ms, _), .. } | Fault::Skew { clock: Skew::Jump(ms), .. } => {
+            Fault::Skew { clock: Skew::Strobe(ms, _) | Skew::Jump(ms), .. } => {
                 ("the skew in milliseconds", ms.unsigned_abs(), 0, MAX_TIME_MS)
             }
             Fault::Skew { clock: Skew::Drift(ppm), .. } => ("the drift in ppm", ppm.unsigned_abs(), 0, 1_000_000),

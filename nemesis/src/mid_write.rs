@@ -13,6 +13,7 @@ use rand::Rng;
 use crate::episodes::triggered_faults;
 use crate::partition::random_cut_kind;
 use crate::target::TargetSpec;
+use crate::target::TargetSpec::{Leader, Minority, OneNode, Redis};
 use crate::{Fault, Nemesis};
 
 /// Isolates hosts while they write to disk.
@@ -36,13 +37,11 @@ pub const MID_WRITE: Nemesis = Nemesis {
 };
 
 /// The targets when the nodes write to their own disks.
-const NODE_TARGETS: [TargetSpec; 4] =
-    [TargetSpec::OneNode, TargetSpec::OneNode, TargetSpec::Leader, TargetSpec::Minority];
+const NODE_TARGETS: [TargetSpec; 4] = [OneNode, OneNode, Leader, Minority];
 
 /// The targets when Redis does the writing. Isolating Redis applies a write but loses its response. Redis is chosen
 /// only sometimes, because no request can complete while it is isolated.
-const REDIS_TARGETS: [TargetSpec; 4] =
-    [TargetSpec::Redis, TargetSpec::OneNode, TargetSpec::OneNode, TargetSpec::Minority];
+const REDIS_TARGETS: [TargetSpec; 4] = [Redis, OneNode, OneNode, Minority];
 
 /// The gap between two partitions.
 const GAP_MS: RangeInclusive<u64> = 100..=900;

@@ -29,7 +29,8 @@ pub const PARTITION: Nemesis = Nemesis {
             split_in_halves,
             isolate_one,
             isolate_leader,
-            isolate_redis,
+            // If the system has no Redis, this isolates a random node.
+            |rng, cluster| isolate(rng, cluster, TargetSpec::Redis),
             split_in_halves_with_clients,
             split_with_uniform_size,
             split_with_bridge,
@@ -114,18 +115,17 @@ fn split_in_halves(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     partition_from_rest(rng, cluster, side)
 }
 
+fn isolate(rng: &mut ChaCha8Rng, cluster: &Cluster, targets: TargetSpec) -> Fault {
+    Fault::Isolate { kind: random_cut_kind(rng), hosts: targets.select(rng, cluster) }
+}
+
 fn isolate_one(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::OneNode.select(rng, cluster) }
+    isolate(rng, cluster, TargetSpec::OneNode)
 }
 
 /// Isolates the leader, or a random node if the system has no leader.
 pub(crate) fn isolate_leader(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::Leader.select(rng, cluster) }
-}
-
-/// Isolates Redis, or a random node if the system has no Redis.
-fn isolate_redis(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::Redis.select(rng, cluster) }
+    isolate(rng, cluster, TargetSpec::Leader)
 }
 
 /// Splits the hosts into halves and puts the clients on one side. Nodes on the other side receive no requests during

@@ -6,6 +6,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::episodes::{fault_per_episode_mid_sync, triggered_faults};
+use crate::target::TargetSpec::{AllHosts, AnyHost, Minority, OneNode, Redis};
 use crate::target::{TargetSpec, sample_hosts};
 use crate::{Cluster, Fault, Nemesis, Target};
 
@@ -15,8 +16,7 @@ pub const POWER_LOSS: Nemesis = Nemesis {
     about: "cuts the power of one host, a minority or all hosts; unsynced data is lost or partly written",
     families: &["power-loss"],
     schedule: |rng, cluster, phase| {
-        let target_specs =
-            [TargetSpec::Redis, TargetSpec::AnyHost, TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts];
+        let target_specs = [Redis, AnyHost, AnyHost, Minority, AllHosts];
         fault_per_episode_mid_sync(rng, phase, |rng| {
             let hosts = TargetSpec::select_from_any(&target_specs, rng, cluster);
             random_power_loss(rng, hosts)
@@ -48,8 +48,7 @@ pub const BLACKOUT: Nemesis = Nemesis {
             |rng| {
                 // With Redis, the nodes store nothing that a power loss could discard.
                 let hits_all = rng.random() || cluster.redis.is_some();
-                let hosts =
-                    if hits_all { TargetSpec::AllHosts.select(rng, cluster) } else { random_majority(rng, cluster) };
+                let hosts = if hits_all { AllHosts.select(rng, cluster) } else { random_majority(rng, cluster) };
                 random_power_loss(rng, hosts)
             },
         )
@@ -76,7 +75,7 @@ pub const AMNESIA: Nemesis = Nemesis {
     about: "erases the disk of one node or Redis and restarts it",
     families: &["amnesia"],
     schedule: |rng, cluster, phase| {
-        let target_specs = [TargetSpec::OneNode, TargetSpec::Redis];
+        let target_specs = [OneNode, Redis];
         fault_per_episode_mid_sync(rng, phase, |rng| Fault::Amnesia {
             hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
         })

@@ -66,13 +66,13 @@ impl From<Target> for String {
 
 impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Target::Leader => f.write_str(LEADER),
-            Target::NextLeader => f.write_str(NEXT_LEADER),
-            Target::Sender => f.write_str(SENDER),
-            Target::Receiver => f.write_str(RECEIVER),
-            Target::Host(name) => f.write_str(name),
-        }
+        f.write_str(match self {
+            Target::Leader => LEADER,
+            Target::NextLeader => NEXT_LEADER,
+            Target::Sender => SENDER,
+            Target::Receiver => RECEIVER,
+            Target::Host(name) => name,
+        })
     }
 }
 

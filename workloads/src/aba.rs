@@ -10,7 +10,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::KeyRotation;
+use crate::load::KeyDistribution;
 use crate::register::REGISTER;
 use crate::{Op, Script, Workload, WorkloadShape};
 
@@ -24,7 +24,7 @@ pub const ABA: Workload = Workload {
 };
 
 /// Each alias gets only a few operations, because long histories with repeated values are slow to check.
-const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 2, ops_per_key: 20 };
+const ALIAS_ROTATION: KeyDistribution = KeyDistribution::rotating(2, 20);
 
 /// The number of distinct URLs that each alias can point to.
 const URLS_PER_ALIAS: usize = 3;

@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::txn::ListAppend;
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::net::http::Client;
@@ -19,7 +18,7 @@ pub use crate::compat::in_append::*;
 use crate::load::KeyDistribution;
 use crate::op::generate_scripts;
 use crate::transaction::{self, TXN, step};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `append` workload.
 pub const APPEND: Workload = Workload {
@@ -29,7 +28,7 @@ pub const APPEND: Workload = Workload {
     generate: |rng, shape| generate_with_keys(rng, shape, DEFAULT_KEY_DISTRIBUTION),
     setup: |_| Vec::new(),
     finale: final_reads,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| vec![Box::new(ListAppend { expected: guarantee.transaction_model() })],
     pure: is_read_only,
 };
@@ -98,16 +97,13 @@ fn is_read_only(op: &Op) -> bool {
     op.args.iter().all(|step| step[0] == "r")
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            TXN => transaction::parse_response(
-                &LinkClient::new(client).transact(node, transaction::request_body(&op.args)).await?,
-            ),
-            other => Err(unknown_operation(other)),
-        }
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        TXN => transaction::parse_response(
+            &LinkClient::new(client).transact(node, transaction::request_body(&op.args)).await?,
+        ),
+        other => Err(unknown_operation(other)),
     }
-    .boxed_local()
 }
 
 #[cfg(test)]

@@ -8,7 +8,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures::FutureExt;
 use futures::future::try_join_all;
 use netsplit_checker::Value;
 use netsplit_checker::objects::auction::Auction;
@@ -21,7 +20,9 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use crate::op::generate_scripts;
-use crate::{Invocation, Op, PlannedOp, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{
+    Op, OpResult, PlannedOp, Script, Workload, WorkloadShape, http_client, require_success, unknown_operation,
+};
 
 /// The `bids` workload.
 pub const BIDS: Workload = Workload {
@@ -31,10 +32,10 @@ pub const BIDS: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: final_announcements,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| {
-        let is_linearizable = guarantee.level == Level::Linearizable;
-        vec![Box::new(Auction { linearizable: is_linearizable, settled_from: guarantee.settled_from })]
+        let linearizable = guarantee.level == Level::Linearizable;
+        vec![Box::new(Auction { linearizable, settled_from: guarantee.settled_from })]
     },
     pure: |_| false,
 };
@@ -87,13 +88,11 @@ fn parse_amount(url: &str) -> Value {
     amount.map_or_else(|| Value::from(url), Value::Int)
 }
 
-async fn place_bid(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+async fn place_bid(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
     let amount = op.number(0).ok_or_else(|| CallError::NotSent("a bid is a whole number".into()))?;
-    match LinkClient::new(client).create(node, &bid_url(op.key(), amount)).await? {
-        WriteResult::Done => Ok(Value::Int(amount)),
-        // The short code already belongs to another URL, so the bid was not recorded.
-        response => Err(CallError::Refused(format!("{response:?}"))),
-    }
+    // A refusal means that the short code already belongs to another URL, so the bid was not recorded.
+    require_success(&LinkClient::new(client).create(node, &bid_url(op.key(), amount)).await?, op)
+        .map(|_| Value::Int(amount))
 }
 
 /// Returns the URL of the highest bid that exists on `node`, if any.
@@ -109,7 +108,7 @@ async fn highest_bid(client: &Client, node: &Arc<str>, op: &Op) -> Result<Option
     Ok(try_join_all(lookups).await?.into_iter().flatten().next_back())
 }
 
-async fn announce_winner(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+async fn announce_winner(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
     let alias = format!("sold-{}", op.key());
     // Nothing changes until the claim is sent, so an earlier error is a definite failure.
     let to_definite_failure = |error: CallError| CallError::Refused(error.to_string());
@@ -126,13 +125,10 @@ async fn announce_winner(client: &mut Client, node: &Arc<str>, op: &Op) -> Resul
     }
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "bid" => place_bid(client, node, op).await,
-            "announce" => announce_winner(client, node, op).await,
-            unknown_op => Err(unknown_operation(unknown_op)),
-        }
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "bid" => place_bid(client, node, op).await,
+        "announce" => announce_winner(client, node, op).await,
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::objects::runs_once::RunsOnce;
 use netsplit_runtime::clients::supervisor::{completed_jobs, nodes, start, submit_job};
@@ -13,9 +12,10 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, keys};
+use crate::load::KeyDistribution;
+use crate::op::keys;
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `children` workload.
 pub const CHILDREN: Workload = Workload {
@@ -27,7 +27,7 @@ pub const CHILDREN: Workload = Workload {
     finale: |scripts| {
         keys(scripts).iter().flat_map(|child| ["read", "where"].map(|op_name| Op::on(child, op_name, &[]))).collect()
     },
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| {
         vec![Box::new(guarantee.set_checker()), Box::new(RunsOnce { settled_from: guarantee.settled_from })]
     },
@@ -35,7 +35,7 @@ pub const CHILDREN: Workload = Workload {
 };
 
 /// Each child receives jobs for longer than most faults last, so that it gets jobs from both sides of a partition.
-const CHILD_ROTATION: KeyRotation = KeyRotation { active_keys: 4, ops_per_key: 150 };
+const CHILD_ROTATION: KeyDistribution = KeyDistribution::rotating(4, 150);
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     CHILD_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
@@ -48,22 +48,19 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     })
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "start" => start(client, node, op.key()).await.map(|_| Value::Nil),
-            "add" => {
-                let job = op.number(0).and_then(|job| u64::try_from(job).ok());
-                let job = job.ok_or_else(|| CallError::NotSent("a job is a whole number".to_owned()))?;
-                submit_job(client, node, op.key(), job).await.map(|_| op.value())
-            }
-            "read" => {
-                let completed_jobs = completed_jobs(client, node, op.key()).await?;
-                Ok(Value::list(completed_jobs.into_iter().map(u64_to_value).collect::<Result<Vec<_>, _>>()?))
-            }
-            "where" => Ok(Value::list(nodes(client, node, op.key()).await?.into_iter().map(Value::text))),
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "start" => start(client, node, op.key()).await.map(|_| Value::Nil),
+        "add" => {
+            let job = op.number(0).and_then(|job| u64::try_from(job).ok());
+            let job = job.ok_or_else(|| CallError::NotSent("a job is a whole number".to_owned()))?;
+            submit_job(client, node, op.key(), job).await.map(|_| op.value())
         }
+        "read" => {
+            let completed_jobs = completed_jobs(client, node, op.key()).await?;
+            Ok(Value::list(completed_jobs.into_iter().map(u64_to_value).collect::<Result<Vec<_>, _>>()?))
+        }
+        "where" => Ok(Value::list(nodes(client, node, op.key()).await?.into_iter().map(Value::text))),
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -1,7 +1,6 @@
 //! The `claim` workload: several clients race to claim the same alias. The first claim wins, and all clients must agree
 //! on the winner.
 
-use netsplit_checker::models;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -16,7 +15,6 @@ pub const CLAIM: Workload = Workload {
     about: "race to claim the same alias; checks that one client wins and all clients agree on the winner",
     needs: &[Offer::Links, Offer::Claim],
     generate,
-    checkers: |guarantee| guarantee.register_checkers(models::register::claim()),
     ..REGISTER
 };
 

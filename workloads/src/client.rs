@@ -62,21 +62,33 @@ pub trait Client {
     fn stop_failover(&mut self) {}
 }
 
+/// The response to an operation, or the reason why there is none.
+pub(crate) type OpResult = Result<Value, CallError>;
+
 /// A function that performs one operation on a node over HTTP.
 pub type HttpInvokeFn = for<'a> fn(&'a mut http::Client, &'a Arc<str>, &'a Op) -> Invocation<'a>;
 
 /// Creates a client that performs operations over HTTP by calling `invoke`.
 pub fn over_http(net: Net, timeout: Duration, invoke: HttpInvokeFn) -> Box<dyn Client> {
+    http_client(net, timeout, async move |client, node, op| invoke(client, node, op).await)
+}
+
+/// Like [`over_http`], for an async function.
+pub(crate) fn http_client(
+    net: Net,
+    timeout: Duration,
+    invoke: impl AsyncFn(&mut http::Client, &Arc<str>, &Op) -> OpResult + 'static,
+) -> Box<dyn Client> {
     Box::new(HttpWorkloadClient { client: http::Client::new(net, timeout), invoke })
 }
 
-struct HttpWorkloadClient {
+struct HttpWorkloadClient<F> {
     client: http::Client,
-    invoke: HttpInvokeFn,
+    invoke: F,
 }
 
-impl Client for HttpWorkloadClient {
+impl<F: AsyncFn(&mut http::Client, &Arc<str>, &Op) -> OpResult> Client for HttpWorkloadClient<F> {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-        (self.invoke)(&mut self.client, node, op)
+        Box::pin((self.invoke)(&mut self.client, node, op))
     }
 }

@@ -5,8 +5,7 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
-use netsplit_checker::{Checker, Value};
+use netsplit_checker::Value;
 use netsplit_runtime::clients::shortener::{LinkClient, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
@@ -17,10 +16,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{DEFAULT_ROTATION, generate_scripts_with_bursts, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::retarget::{initial_url, setup};
-use crate::{
-    ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success,
-    unknown_operation,
-};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, require_success, unknown_operation};
 
 /// The `counter` workload, which follows links and reads their click counts.
 pub const COUNTER: Workload = Workload {
@@ -30,8 +26,10 @@ pub const COUNTER: Workload = Workload {
     generate,
     setup,
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
-    checkers,
+    client: |net, deadline| http_client(net, deadline, invoke),
+    // If the consistency model allows stale reads, a count may lag but must never exceed the number of attempted
+    // increments. After the quiet period, the count must be exact.
+    checkers: |guarantee| vec![Box::new(guarantee.counter_checker())],
     pure: |op| op.f == "read",
 };
 
@@ -64,26 +62,17 @@ fn generate_with_retargets(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<S
     })
 }
 
-/// Returns the counter checker. If the consistency model allows stale reads, a count may lag but must never exceed the
-/// number of attempted increments. After the quiet period, the count must be exact.
-fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    vec![Box::new(guarantee.counter_checker())]
-}
-
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = LinkClient::new(client);
-        match op.f.as_str() {
-            "increment" => match client.click(node, op.key()).await? {
-                Some(_) => Ok(Value::Nil),
-                // A request for a missing link is not counted.
-                None => Err(CallError::Refused("the link does not exist".into())),
-            },
-            "read" => u64_to_value(client.redirect_count(node, op.key()).await?),
-            "write" => require_success(&client.retarget(node, op.key(), op.arg(0)).await?, op),
-            "create" => require_success(&client.create(node, op.arg(0)).await?, op),
-            unknown_op => Err(unknown_operation(unknown_op)),
-        }
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let mut client = LinkClient::new(client);
+    match op.f.as_str() {
+        "increment" => match client.click(node, op.key()).await? {
+            Some(_) => Ok(Value::Nil),
+            // A request for a missing link is not counted.
+            None => Err(CallError::Refused("the link does not exist".into())),
+        },
+        "read" => u64_to_value(client.redirect_count(node, op.key()).await?),
+        "write" => require_success(&client.retarget(node, op.key(), op.arg(0)).await?, op),
+        "create" => require_success(&client.create(node, op.arg(0)).await?, op),
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

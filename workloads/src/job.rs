@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::objects::leader::Leader;
 use netsplit_runtime::clients::leader::run_job;
@@ -11,36 +10,29 @@ use netsplit_runtime::system::Offer;
 
 use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Workload, over_http, unknown_operation};
+use crate::{Op, OpResult, Workload, http_client, unknown_operation};
 
 /// The `job` workload, which checks that two leaders never act at the same time.
 pub const JOB: Workload = Workload {
     name: "job",
     about: "run a singleton job through any node; checks that two leaders never act at the same time",
     needs: &[Offer::Job],
-    generate: |rng, shape| generate_scripts(rng, shape, |_| act_op()),
+    generate: |rng, shape| generate_scripts(rng, shape, |_| Op::named("act")),
     setup: |_| Vec::new(),
     // After recovery, there must be a leader, and every node must be able to reach it.
-    finale: |_| vec![act_op()],
-    client: |net, deadline| over_http(net, deadline, invoke),
+    finale: |_| vec![Op::named("act")],
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |_| vec![Box::new(Leader)],
     // An unacknowledged action only consumes a sequence number, and gaps in the sequence are allowed.
     pure: |_| true,
 };
 
-fn act_op() -> Op {
-    Op { f: "act".into(), key: None, args: Vec::new() }
-}
-
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "act" => {
-                let action = run_job(client, node).await?;
-                Ok(Value::list([u64_to_value(action.token)?, u64_to_value(action.number)?, Value::text(action.by)]))
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "act" => {
+            let action = run_job(client, node).await?;
+            Ok(Value::list([u64_to_value(action.token)?, u64_to_value(action.number)?, Value::text(action.by)]))
         }
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -106,6 +106,7 @@ use rand_chacha::ChaCha8Rng;
 #[doc(hidden)]
 pub use crate::compat::in_root::*;
 pub use client::{Client, Invocation, over_http};
+use client::{OpResult, http_client};
 pub use guarantee::ConsistencyGuarantee;
 pub use op::{Op, PlannedOp, Script};
 
@@ -179,7 +180,7 @@ fn unknown_operation(name: &str) -> CallError {
 }
 
 /// Converts the response to a write for which only success or refusal matters.
-fn require_success(response: &WriteResult, op: &Op) -> Result<Value, CallError> {
+fn require_success(response: &WriteResult, op: &Op) -> OpResult {
     match response {
         WriteResult::Done => Ok(op.value()),
         refusal => Err(CallError::Refused(format!("{refusal:?}"))),

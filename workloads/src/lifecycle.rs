@@ -3,13 +3,12 @@
 //! Deletion can expose several bugs: an alias is granted twice, an old target reappears, or a copy outlives the
 //! original.
 
-use netsplit_checker::models;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::KeyRotation;
+use crate::load::KeyDistribution;
 use crate::register::REGISTER;
 use crate::{Op, Script, Workload, WorkloadShape};
 
@@ -19,12 +18,11 @@ pub const LIFECYCLE: Workload = Workload {
     about: "claim, follow, update and delete aliases, then claim them again",
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Delete],
     generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write", "delete"]),
-    checkers: |guarantee| guarantee.register_checkers(models::register::register()),
     ..REGISTER
 };
 
 /// Each alias gets only a few operations, so that the final reads observe the last operations of many aliases.
-const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 20 };
+const ALIAS_ROTATION: KeyDistribution = KeyDistribution::rotating(3, 20);
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     ALIAS_ROTATION.generate(rng, shape, |rng, key_index, op_count| {

@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::models::link::LinkSpec;
 use netsplit_checker::specification::UNSUPPORTED;
 use netsplit_checker::{Linearizable, Value};
@@ -14,11 +13,12 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, keys, read_all_keys};
+use crate::load::KeyDistribution;
+use crate::op::{keys, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::register::write_response_to_value;
 use crate::retarget::{WITHOUT_CLICK, initial_url};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, quiet, register};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, quiet, register};
 
 /// The `link-api` workload.
 pub const LINK_API: Workload = Workload {
@@ -28,7 +28,7 @@ pub const LINK_API: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| guarantee.register_checkers(Linearizable::new(LinkSpec)),
     pure: |op| op.f == "read" || quiet::is_read_only(op),
 };
@@ -37,7 +37,7 @@ pub const LINK_API: Workload = Workload {
 pub const EXAMPLE_API: Offer = Offer::Other("every precondition");
 
 /// Each link gets few requests, so that many of them find it absent.
-const ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 15 };
+const ROTATION: KeyDistribution = KeyDistribution::rotating(3, 15);
 
 /// The numbers of two initial URLs that have the same short code.
 const COLLIDING_LINKS: [usize; 2] = [54_605, 69_454];
@@ -168,41 +168,38 @@ fn with_reads(writes: Vec<Op>, offers: &[Offer]) -> Vec<Op> {
     ops
 }
 
-fn invoke<'a>(http: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+async fn invoke(http: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
     let to_value = |target: Option<String>| target.map_or(Value::Nil, Value::text);
-    async move {
-        let mut client = LinkClient::new(http);
-        match (op.request(), op.arg(0)) {
-            ("create", url) => Ok(write_response_to_value(client.create_checked(node, None, url).await?, op)),
-            ("claim", url) => Ok(write_response_to_value(client.create_checked(node, Some(op.key()), url).await?, op)),
-            ("cas", expected) => {
-                // The other workloads send a single URL. No link has the first URL of this list.
-                let list = format!(r#""https://example.com/a,b", "{expected}""#);
-                let condition = if expected == "*" { expected.to_owned() } else { list };
-                Ok(write_response_to_value(client.retarget_if_match(node, op.key(), condition, op.arg(1)).await?, op))
-            }
-            ("delete-if" | "write-unless" | "fenced-cas", tag) => {
-                let tag = if tag == "*" { tag.to_owned() } else { format!("\"{tag}\"") };
-                let (headers, url) = match op.request() {
-                    "delete-if" => (vec![("if-match", tag)], None),
-                    "write-unless" => (vec![("if-none-match", tag)], Some(op.arg(1))),
-                    _ => (vec![("if-match", tag), ("fencing-token", op.arg(2).to_owned())], Some(op.arg(1))),
-                };
-                Ok(write_response_to_value(client.write_with(node, op.key(), headers, url).await?, op))
-            }
-            ("txn-write", url) => {
-                client.transact(node, serde_json::json!([["w", op.key(), url]]).to_string()).await?;
-                Ok(op.value())
-            }
-            ("clicks", _) => u64_to_value(client.redirect_count(node, op.key()).await?),
-            ("head", _) => Ok(client.try_look(node, op.key()).await?.map_or(UNSUPPORTED.into(), to_value)),
-            ("read", WITHOUT_CACHE) => client.follow_fresh(node, op.key()).await.map(to_value),
-            ("read", WITHOUT_CLICK) => match client.try_look(node, op.key()).await? {
-                Ok(target) => Ok(to_value(target)),
-                Err(_unsupported) => client.follow(node, op.key()).await.map(to_value),
-            },
-            _ => register::invoke(http, node, op).await,
+    let mut client = LinkClient::new(http);
+    match (op.request(), op.arg(0)) {
+        ("create", url) => Ok(write_response_to_value(client.create_checked(node, None, url).await?, op)),
+        ("claim", url) => Ok(write_response_to_value(client.create_checked(node, Some(op.key()), url).await?, op)),
+        ("cas", expected) => {
+            // The other workloads send a single URL. No link has the first URL of this list.
+            let list = format!(r#""https://example.com/a,b", "{expected}""#);
+            let condition = if expected == "*" { expected.to_owned() } else { list };
+            Ok(write_response_to_value(client.retarget_if_match(node, op.key(), condition, op.arg(1)).await?, op))
         }
+        ("delete-if" | "write-unless" | "fenced-cas", tag) => {
+            let tag = if tag == "*" { tag.to_owned() } else { format!("\"{tag}\"") };
+            let (headers, url) = match op.request() {
+                "delete-if" => (vec![("if-match", tag)], None),
+                "write-unless" => (vec![("if-none-match", tag)], Some(op.arg(1))),
+                _ => (vec![("if-match", tag), ("fencing-token", op.arg(2).to_owned())], Some(op.arg(1))),
+            };
+            Ok(write_response_to_value(client.write_with(node, op.key(), headers, url).await?, op))
+        }
+        ("txn-write", url) => {
+            client.transact(node, serde_json::json!([["w", op.key(), url]]).to_string()).await?;
+            Ok(op.value())
+        }
+        ("clicks", _) => u64_to_value(client.redirect_count(node, op.key()).await?),
+        ("head", _) => Ok(client.try_look(node, op.key()).await?.map_or(UNSUPPORTED.into(), to_value)),
+        ("read", WITHOUT_CACHE) => client.follow_fresh(node, op.key()).await.map(to_value),
+        ("read", WITHOUT_CLICK) => match client.try_look(node, op.key()).await? {
+            Ok(target) => Ok(to_value(target)),
+            Err(_unsupported) => client.follow(node, op.key()).await.map(to_value),
+        },
+        _ => register::invoke(http, node, op).await,
     }
-    .boxed_local()
 }

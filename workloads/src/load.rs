@@ -11,7 +11,6 @@ use rand_chacha::ChaCha8Rng;
 
 #[doc(hidden)]
 pub use crate::compat::in_load::*;
-use crate::op::DEFAULT_ROTATION;
 
 /// Describes how operations are distributed over keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,35 +29,30 @@ pub struct KeyDistribution {
 
 impl KeyDistribution {
     /// The default distribution for single operations.
-    pub const DEFAULT_FOR_OPERATIONS: KeyDistribution = KeyDistribution {
-        in_use: DEFAULT_ROTATION.active_keys,
-        lifetime: DEFAULT_ROTATION.active_keys * DEFAULT_ROTATION.ops_per_key,
-        hot_percent: 0,
-        steps: 1,
-    };
+    pub const DEFAULT_FOR_OPERATIONS: KeyDistribution = KeyDistribution::rotating(3, 40);
 
     /// The default distribution for transactions. It has few enough keys for transactions to conflict, and replaces
     /// them before any list grows long.
     pub const DEFAULT_FOR_TRANSACTIONS: KeyDistribution =
         KeyDistribution { in_use: 5, lifetime: 80, hot_percent: 0, steps: 4 };
 
+    /// Creates a rotating set of keys for single operations. Only `in_use` keys are active at a time, so that clients
+    /// contend for them. They are replaced after `ops_per_key` operations each on average, to keep each history short.
+    pub(crate) const fn rotating(in_use: usize, ops_per_key: usize) -> KeyDistribution {
+        KeyDistribution { in_use, lifetime: in_use * ops_per_key, hot_percent: 0, steps: 1 }
+    }
+
     /// Returns a random distribution for the same kind of workload (single operations or transactions).
     #[must_use]
     pub fn randomized(self, rng: &mut ChaCha8Rng) -> KeyDistribution {
         let hot_percent = choose_from(rng, &[0, 0, 25, 50]);
         if self.steps == 1 {
-            let active_keys = choose_from(rng, &[1, 3, 3, 6]);
-            return KeyDistribution {
-                in_use: active_keys,
-                lifetime: active_keys * choose_from(rng, &[10, 20, 40]),
-                hot_percent,
-                steps: 1,
-            };
+            let rotation = KeyDistribution::rotating(choose_from(rng, &[1, 3, 3, 6]), choose_from(rng, &[10, 20, 40]));
+            return KeyDistribution { hot_percent, ..rotation };
         }
-        let (active_keys, lifetime_ops) = (choose_from(rng, &[3, 5, 8]), choose_from(rng, &[6, 12, 12, 80]));
         KeyDistribution {
-            in_use: active_keys,
-            lifetime: lifetime_ops,
+            in_use: choose_from(rng, &[3, 5, 8]),
+            lifetime: choose_from(rng, &[6, 12, 12, 80]),
             hot_percent,
             steps: choose_from(rng, &[2, 4, 6, 8]),
         }

@@ -10,7 +10,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::models::fenced_mutex::FencedMutexSpec;
 use netsplit_checker::objects::fencing::Fencing;
 use netsplit_checker::{Linearizable, Value};
@@ -23,7 +22,8 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, generate_scripts_with_bursts, keys, read_all_keys};
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
+use crate::register::write_response_to_value;
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, require_success, unknown_operation};
 
 /// The `lock` workload, which checks mutual exclusion and fencing.
 pub const LOCK: Workload = Workload {
@@ -34,7 +34,7 @@ pub const LOCK: Workload = Workload {
     generate,
     setup,
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |_| vec![Box::new(Linearizable::new(FencedMutexSpec)), Box::new(Fencing)],
     pure: |op| op.f == "read",
 };
@@ -120,18 +120,15 @@ fn setup(scripts: &[Script]) -> Vec<Op> {
 }
 
 /// Performs an operation. If its outcome is unknown, the logical process ends, so its tokens are discarded.
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let result = send_request(client, node, op).await;
-        if matches!(result, Err(CallError::Lost(_))) && !(LOCK.pure)(op) {
-            client.notes.clear();
-        }
-        result
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let result = send_request(client, node, op).await;
+    if matches!(result, Err(CallError::Lost(_))) && !(LOCK.pure)(op) {
+        client.notes.clear();
     }
-    .boxed_local()
+    result
 }
 
-async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
     let saved_token = client.notes.get(op.key()).copied();
     let saved_token = saved_token.ok_or_else(|| CallError::NotSent("this process never held the lock".into()));
     let mut link_client = LinkClient::new(client);
@@ -145,8 +142,7 @@ async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<V
         },
         "release" => match link_client.unlock(node, op.key(), saved_token?).await? {
             WriteResult::Done => Ok(Value::Nil),
-            WriteResult::Absent | WriteResult::Refused(None) => Ok(Value::refused(Value::Nil)),
-            WriteResult::Refused(Some(holder)) => Ok(Value::refused(Value::text(holder))),
+            refusal => Ok(write_response_to_value(refusal, op)),
         },
         "write" => {
             match link_client.retarget_fenced(node, &guarded_link_code(op.key()), saved_token?, op.arg(0)).await? {

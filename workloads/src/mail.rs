@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::objects::mailbox::Mailbox;
 use netsplit_runtime::clients::mailbox::{list_received, send};
@@ -14,7 +13,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `mail` workload, which checks the order of messages between nodes.
 pub const MAIL: Workload = Workload {
@@ -24,8 +23,8 @@ pub const MAIL: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     // Each node returns its own mailbox.
-    finale: |_| vec![Op { f: "read".into(), key: None, args: Vec::new() }],
-    client: |net, deadline| over_http(net, deadline, invoke),
+    finale: |_| vec![Op::named("read")],
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |_| vec![Box::new(Mailbox)],
     pure: |op| op.f == "read",
 };
@@ -35,7 +34,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut send_count = 0;
     generate_scripts(rng, shape, |rng| {
         if rng.random_range(0..100) < 10 {
-            return Op { f: "read".into(), key: None, args: Vec::new() };
+            return Op::named("read");
         }
         send_count += 1;
         let receiver = shape.nodes.choose(rng).expect("a cluster has a node");
@@ -43,18 +42,13 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     })
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "send" => send(client, node, op.key(), op.arg(0)).await.map(|_| Value::Nil),
-            "read" => {
-                let messages = list_received(client, node).await?.into_iter();
-                Ok(Value::list(
-                    messages.map(|message| Value::list([Value::text(message.from), Value::text(message.text)])),
-                ))
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "send" => send(client, node, op.key(), op.arg(0)).await.map(|_| Value::Nil),
+        "read" => {
+            let messages = list_received(client, node).await?.into_iter();
+            Ok(Value::list(messages.map(|message| Value::list([Value::text(message.from), Value::text(message.text)]))))
         }
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::objects::name_retention::NameRetention;
 use netsplit_checker::objects::single_holder::SingleHolder;
 use netsplit_checker::registers::eventual::Eventual;
@@ -14,9 +13,10 @@ use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, read_all_keys};
+use crate::load::KeyDistribution;
+use crate::op::read_all_keys;
 use crate::presence::FATAL_EVENTS;
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{ConsistencyGuarantee, Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `names` workload, which checks that each global name has one holder.
 pub const NAMES: Workload = Workload {
@@ -26,13 +26,13 @@ pub const NAMES: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers,
     pure: |op| op.f == "read",
 };
 
 /// Each name gets enough operations to span several faults.
-const NAME_ROTATION: KeyRotation = KeyRotation { active_keys: 5, ops_per_key: 100 };
+const NAME_ROTATION: KeyDistribution = KeyDistribution::rotating(5, 100);
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     NAME_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
@@ -62,17 +62,14 @@ fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
     }
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "claim" => {
-                let holder = register(client, node, op.key(), op.arg(0)).await?;
-                let holder_value = Value::from(holder.as_str());
-                Ok(if holder == op.arg(0) { holder_value } else { Value::refused(holder_value) })
-            }
-            "read" => Ok(call(client, node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "claim" => {
+            let holder = register(client, node, op.key(), op.arg(0)).await?;
+            let holder_value = Value::from(holder.as_str());
+            Ok(if holder == op.arg(0) { holder_value } else { Value::refused(holder_value) })
         }
+        "read" => Ok(call(client, node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

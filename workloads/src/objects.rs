@@ -119,12 +119,7 @@ pub(crate) fn generate_keyed_ops(
     key_distribution: KeyDistribution,
     mut make_op: impl FnMut(&mut ChaCha8Rng, &str, usize) -> Op,
 ) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let key = format!("k{}", key_distribution.next_key(rng, op_count));
-        op_count += 1;
-        make_op(rng, &key, op_count)
-    })
+    key_distribution.generate(rng, shape, |rng, key_index, op_count| make_op(rng, &format!("k{key_index}"), op_count))
 }
 
 /// Generates the operations of [`registers_with_cas`] with the given key distribution. Each compare-and-set expects the

@@ -15,6 +15,7 @@ use serde_json::Value as Json;
 use crate::WorkloadShape;
 #[doc(hidden)]
 pub use crate::compat::in_op::*;
+use crate::load::KeyDistribution;
 use crate::transaction::TXN;
 
 /// An operation, consisting of a name, an optional key and arguments.
@@ -40,6 +41,11 @@ impl Op {
     /// Creates an operation without a key. Either the system is a single object, or the arguments identify the object.
     pub fn new<A: Into<Json>>(op_name: &str, args: impl IntoIterator<Item = A>) -> Op {
         Op { f: op_name.into(), key: None, args: args.into_iter().map(Into::into).collect() }
+    }
+
+    /// Creates an operation without a key or arguments.
+    pub(crate) fn named(op_name: &str) -> Op {
+        Op::new::<Json>(op_name, [])
     }
 
     /// Returns the same operation on `key`.
@@ -118,24 +124,10 @@ pub struct PlannedOp {
 /// The operations of one client, in order.
 pub type Script = Vec<PlannedOp>;
 
-/// A rotating set of keys. Only a few keys are in use at a time, so that clients contend for them. The keys are
-/// replaced periodically to keep each key's history short.
-pub(crate) struct KeyRotation {
-    /// The number of keys in use at a time.
-    pub(crate) active_keys: usize,
-    /// The average number of operations on each key.
-    pub(crate) ops_per_key: usize,
-}
-
 /// The default key rotation.
-pub(crate) const DEFAULT_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 40 };
+pub(crate) const DEFAULT_ROTATION: KeyDistribution = KeyDistribution::DEFAULT_FOR_OPERATIONS;
 
-impl KeyRotation {
-    /// Chooses the index of the next key, given the number of operations generated so far.
-    pub(crate) fn next_key(&self, rng: &mut ChaCha8Rng, op_count: usize) -> usize {
-        op_count / (self.active_keys * self.ops_per_key) * self.active_keys + rng.random_range(0..self.active_keys)
-    }
-
+impl KeyDistribution {
     /// Like [`generate_scripts`], but also passes `make_op` the index of the operation's key and the number of the
     /// operation, starting at 1.
     pub(crate) fn generate(
@@ -236,8 +228,7 @@ pub fn in_planned_order(scripts: &mut [Script]) -> impl Iterator<Item = &mut Op>
 
 /// Returns the distinct keys of all scripts, sorted.
 pub fn keys(scripts: &[Script]) -> Vec<String> {
-    let mut keys = BTreeSet::new();
-    keys.extend(scripts.iter().flatten().filter_map(|planned_op| planned_op.op.key.as_ref()));
+    let keys: BTreeSet<_> = scripts.iter().flatten().filter_map(|planned_op| planned_op.op.key.as_ref()).collect();
     keys.into_iter().cloned().collect()
 }
 

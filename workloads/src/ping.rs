@@ -1,8 +1,8 @@
 //! The `ping` workload makes producers send pings, and reads each producer's count from the consumers.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::registers::monotonic::Monotonic;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::ping_pong::PingClient;
@@ -14,7 +14,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{ConsistencyGuarantee, Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `ping` workload, which checks the ping counts that consumers report.
 pub const PING: Workload = Workload {
@@ -24,7 +24,7 @@ pub const PING: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: final_reads,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers,
     pure: |op| !matches!(op.request(), "add" | "ping"),
 };
@@ -57,9 +57,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
 
 /// Returns a read of each producer's count. Every read is sent to every node.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
-    let mut nodes: Vec<&str> = scripts.iter().flatten().map(|planned_op| planned_op.node.as_str()).collect();
-    nodes.sort_unstable();
-    nodes.dedup();
+    let nodes: BTreeSet<&str> = scripts.iter().flatten().map(|planned_op| planned_op.node.as_str()).collect();
     nodes.into_iter().map(|node| Op::on(node, "read", &[])).collect()
 }
 
@@ -69,31 +67,28 @@ fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
     vec![Box::new(guarantee.counter_checker()), Box::new(Monotonic { forgetful: crate::presence::FATAL_EVENTS })]
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = PingClient::new(client);
-        match op.request() {
-            // The checker counts the pings itself and ignores the count that the producer returns.
-            "add" => client.ping(node).await.map(|_| Value::Nil),
-            "read" => u64_to_value(client.count(node, op.key()).await?),
-            "ping" => u64_to_value(client.ping(node).await?),
-            "count" => u64_to_value(client.count(node, op.arg(1)).await?),
-            "total" => u64_to_value(client.total(node).await?),
-            "counts" => {
-                let counts = client.counts(node).await?;
-                let entries: Result<Vec<_>, CallError> = counts
-                    .into_iter()
-                    .map(|(node, count)| Ok((Value::text(node), count.map_or(Ok(Value::Nil), u64_to_value)?)))
-                    .collect();
-                entries.map(Value::map)
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let mut client = PingClient::new(client);
+    match op.request() {
+        // The checker counts the pings itself and ignores the count that the producer returns.
+        "add" => client.ping(node).await.map(|_| Value::Nil),
+        "read" => u64_to_value(client.count(node, op.key()).await?),
+        "ping" => u64_to_value(client.ping(node).await?),
+        "count" => u64_to_value(client.count(node, op.arg(1)).await?),
+        "total" => u64_to_value(client.total(node).await?),
+        "counts" => {
+            let counts = client.counts(node).await?;
+            let entries: Result<Vec<_>, CallError> = counts
+                .into_iter()
+                .map(|(node, count)| Ok((Value::text(node), count.map_or(Ok(Value::Nil), u64_to_value)?)))
+                .collect();
+            entries.map(Value::map)
         }
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }
 
 /// Converts a number to a history value. A number that does not fit in an `i64` is treated as a lost response.
-pub(crate) fn u64_to_value(number: u64) -> Result<Value, CallError> {
+pub(crate) fn u64_to_value(number: u64) -> OpResult {
     i64::try_from(number).map(Value::from).map_err(|error| CallError::Lost(error.to_string()))
 }

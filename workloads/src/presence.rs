@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::objects::presence::Presence;
 use netsplit_runtime::clients::groups::{join, leave, members};
@@ -14,7 +13,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `presence` workload, which checks group membership.
 pub const PRESENCE: Workload = Workload {
@@ -24,7 +23,7 @@ pub const PRESENCE: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| vec![Box::new(Presence { settled_from: guarantee.settled_from, deadly: FATAL_EVENTS })],
     pure: |op| op.f == "read",
 };
@@ -74,14 +73,11 @@ fn route_leaves_to_home_nodes(scripts: &mut [Script]) {
     }
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "join" => join(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
-            "leave" => leave(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
-            "read" => Ok(Value::list(members(client, node, op.key()).await?.into_iter().map(Value::text))),
-            unknown_op => Err(unknown_operation(unknown_op)),
-        }
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "join" => join(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
+        "leave" => leave(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
+        "read" => Ok(Value::list(members(client, node, op.key()).await?.into_iter().map(Value::text))),
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -5,10 +5,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::{Value, models};
 use netsplit_runtime::clients::shortener::{LinkClient, WriteResult};
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
@@ -17,7 +15,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::lasting::with_lasting_writes;
 use crate::op::{DEFAULT_ROTATION, read_all_keys};
 use crate::retarget::WITHOUT_CLICK;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `register` workload, which checks each link as a separate register.
 pub const REGISTER: Workload = Workload {
@@ -27,7 +25,7 @@ pub const REGISTER: Workload = Workload {
     generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write"]),
     setup: |_| Vec::new(),
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
     pure: |op| op.f == "read",
 };
@@ -63,25 +61,22 @@ fn target_url(key: &str, write_index: usize) -> String {
 }
 
 /// Performs one operation on a link. Several workloads share this function.
-pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = LinkClient::new(client);
-        let response = match op.request() {
-            "read" => return read_link(&mut client, node, op).await,
-            "create" => client.create(node, op.arg(0)).await?,
-            "claim" => client.claim(node, op.key(), op.arg(0)).await?,
-            "write" | "put" => client.retarget(node, op.key(), op.arg(0)).await?,
-            "delete" => client.delete(node, op.key()).await?,
-            "cas" => client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?,
-            unknown_op => return Err(unknown_operation(unknown_op)),
-        };
-        Ok(write_response_to_value(response, op))
-    }
-    .boxed_local()
+pub(crate) async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let mut client = LinkClient::new(client);
+    let response = match op.request() {
+        "read" => return read_link(&mut client, node, op).await,
+        "create" => client.create(node, op.arg(0)).await?,
+        "claim" => client.claim(node, op.key(), op.arg(0)).await?,
+        "write" | "put" => client.retarget(node, op.key(), op.arg(0)).await?,
+        "delete" => client.delete(node, op.key()).await?,
+        "cas" => client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?,
+        unknown_op => return Err(unknown_operation(unknown_op)),
+    };
+    Ok(write_response_to_value(response, op))
 }
 
 /// Returns the target of a link. The read counts a click, unless its argument is [`WITHOUT_CLICK`].
-async fn read_link(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+async fn read_link(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> OpResult {
     let target = match op.arg(0) {
         WITHOUT_CLICK => client.look(node, op.key()).await?,
         _ => client.follow(node, op.key()).await?,

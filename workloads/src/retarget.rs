@@ -9,16 +9,15 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_checker::models;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::{is_lasting, with_lasting_writes};
-use crate::op::{DEFAULT_ROTATION, create_link_ops, in_planned_order, read_all_keys};
-use crate::register::invoke;
-use crate::{Op, Script, Workload, WorkloadShape, over_http};
+use crate::op::{DEFAULT_ROTATION, create_link_ops, in_planned_order};
+use crate::register::REGISTER;
+use crate::{Op, Script, Workload, WorkloadShape};
 
 /// The `retarget` workload, which reads and unconditionally updates links.
 pub const RETARGET: Workload = Workload {
@@ -27,10 +26,7 @@ pub const RETARGET: Workload = Workload {
     needs: &[Offer::Links, Offer::Retarget],
     generate: |rng, shape| with_lasting_writes(generate(rng, shape), "create", &["write"]),
     setup,
-    finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
-    pure: |op| op.f == "read",
+    ..REGISTER
 };
 
 /// The argument of a read that does not count a click.

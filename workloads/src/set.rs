@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use futures::future::try_join_all;
 use netsplit_checker::Value;
 use netsplit_runtime::clients::shortener::{LinkClient, short_code};
@@ -14,7 +13,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, links_with_distinct_codes};
 use crate::retarget::initial_url;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, require_success, unknown_operation};
 
 /// The `set` workload, which checks for lost writes.
 pub const SET: Workload = Workload {
@@ -24,7 +23,7 @@ pub const SET: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: final_reads,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| vec![Box::new(guarantee.set_checker())],
     pure: |op| op.f == "read",
 };
@@ -54,21 +53,17 @@ async fn find_existing_links(mut client: Client, node: &Arc<str>, urls: &[&str])
     Ok(targets)
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            // A refusal means that the code belongs to another URL, so this link was never in the set.
-            "add" => require_success(&LinkClient::new(client).create(node, op.arg(0)).await?, op),
-            "read" => {
-                let urls = op.string_args();
-                let chunk_size = urls.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
-                let lookups = urls
-                    .chunks(chunk_size)
-                    .map(|urls| find_existing_links(client.clone_without_connections(), node, urls));
-                Ok(Value::list(try_join_all(lookups).await?.concat()))
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        // A refusal means that the code belongs to another URL, so this link was never in the set.
+        "add" => require_success(&LinkClient::new(client).create(node, op.arg(0)).await?, op),
+        "read" => {
+            let urls = op.string_args();
+            let chunk_size = urls.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
+            let lookups =
+                urls.chunks(chunk_size).map(|urls| find_existing_links(client.clone_without_connections(), node, urls));
+            Ok(Value::list(try_join_all(lookups).await?.concat()))
         }
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -9,7 +9,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::objects::set_full;
 use netsplit_runtime::clients::shortener::{LinkClient, short_code};
@@ -20,7 +19,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{create_link_ops, generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, require_success, unknown_operation};
 
 /// The `set-rmw` workload, which demonstrates lost updates in read-modify-write cycles.
 pub const SET_RMW: Workload = Workload {
@@ -30,7 +29,7 @@ pub const SET_RMW: Workload = Workload {
     generate,
     setup,
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| {
         vec![Box::new(set_full::SetFull { linearizable: false, settled_from: Some(guarantee.settled_from) })]
     },
@@ -61,36 +60,29 @@ fn setup(scripts: &[Script]) -> Vec<Op> {
     create_link_ops(scripts, |set_index| empty_set_url(set_index as u128))
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = LinkClient::new(client);
-        match op.f.as_str() {
-            "create" => client.create(node, op.arg(0)).await.map(|_| op.value()),
-            "read" => Ok(Value::list(parse_elements(&read_set_url(&mut client, node, op).await?).map(Value::from))),
-            "add" => {
-                let current_url = read_set_url(&mut client, node, op).await.map_err(|error| to_not_sent(&error))?;
-                let separator = if current_url.ends_with('?') { "" } else { "," };
-                require_success(
-                    &client.retarget(node, op.key(), &format!("{current_url}{separator}{}", op.arg(0))).await?,
-                    op,
-                )
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let mut client = LinkClient::new(client);
+    match op.f.as_str() {
+        "create" => client.create(node, op.arg(0)).await.map(|_| op.value()),
+        "read" => Ok(Value::list(parse_elements(&read_set_url(&mut client, node, op).await?).map(Value::from))),
+        "add" => {
+            // If the read fails, nothing was written, regardless of the outcome of the read.
+            let current_url =
+                read_set_url(&mut client, node, op).await.map_err(|error| CallError::NotSent(error.to_string()))?;
+            let separator = if current_url.ends_with('?') { "" } else { "," };
+            require_success(
+                &client.retarget(node, op.key(), &format!("{current_url}{separator}{}", op.arg(0))).await?,
+                op,
+            )
         }
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }
 
 /// Reads the URL that currently holds the set.
 async fn read_set_url(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> Result<String, CallError> {
     let target = client.follow(node, op.key()).await?;
     target.ok_or_else(|| CallError::Refused(format!("the set {} does not exist", op.key())))
-}
-
-/// Converts an error from the read phase of an `add` to `NotSent`. Nothing was written, regardless of the outcome of
-/// the read.
-fn to_not_sent(error: &CallError) -> CallError {
-    CallError::NotSent(error.to_string())
 }
 
 /// Returns the elements of the set that is encoded in a URL.

@@ -7,7 +7,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::net::http::Client;
@@ -15,9 +14,10 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, read_all_keys};
+use crate::load::KeyDistribution;
+use crate::op::read_all_keys;
 use crate::register::write_response_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `siblings` workload, which checks that concurrent claims are all kept.
 pub const SIBLINGS: Workload = Workload {
@@ -28,14 +28,14 @@ pub const SIBLINGS: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |guarantee| vec![Box::new(guarantee.set_checker())],
     pure: |op| op.f == "read",
 };
 
 /// Aliases rotate quickly because claims on a taken alias are refused. However, each alias costs a final read on every
 /// node, which counts a redirect and may wait for a slow disk.
-const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 16 };
+const ALIAS_ROTATION: KeyDistribution = KeyDistribution::rotating(3, 16);
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     ALIAS_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
@@ -48,14 +48,11 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     })
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = LinkClient::new(client);
-        match op.f.as_str() {
-            "add" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
-            "read" => Ok(Value::list(client.targets(node, op.key()).await?.into_iter().map(Value::text))),
-            unknown_op => Err(unknown_operation(unknown_op)),
-        }
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let mut client = LinkClient::new(client);
+    match op.f.as_str() {
+        "add" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
+        "read" => Ok(Value::list(client.targets(node, op.key()).await?.into_iter().map(Value::text))),
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -6,7 +6,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::txn::swap::Swaps;
 use netsplit_runtime::clients::shortener::{LinkClient, short_code};
@@ -20,7 +19,7 @@ use serde_json::Value as Json;
 
 use crate::op::{generate_scripts, keys};
 use crate::transaction::{self, step};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, require_success, unknown_operation};
 
 /// The `swap` workload, which checks that transactions are atomic.
 pub const SWAP: Workload = Workload {
@@ -30,7 +29,7 @@ pub const SWAP: Workload = Workload {
     generate,
     setup,
     finale: |scripts| keys(scripts).iter().map(|group| snapshot_op(group)).collect(),
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |_| vec![Box::new(Swaps)],
     pure: |op| op.f == "read",
 };
@@ -73,30 +72,27 @@ fn setup(scripts: &[Script]) -> Vec<Op> {
     groups.iter().flat_map(|group| initial_urls(group).map(|url| Op::on(group, "create", &[&url]))).collect()
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = LinkClient::new(client);
-        match op.f.as_str() {
-            "create" => require_success(&client.create(node, op.arg(0)).await?, op),
-            "swap" => {
-                let swap_steps = [step("swap", op.arg(0), op.arg(1))];
-                client.transact(node, transaction::request_body(&swap_steps)).await.map(|_| op.value())
-            }
-            "read" => {
-                let read_steps: Vec<Json> =
-                    op.string_args().iter().map(|link_code| step("r", link_code, Json::Null)).collect();
-                parse_targets(&transaction::parse_response(
-                    &client.transact(node, transaction::request_body(&read_steps)).await?,
-                )?)
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    let mut client = LinkClient::new(client);
+    match op.f.as_str() {
+        "create" => require_success(&client.create(node, op.arg(0)).await?, op),
+        "swap" => {
+            let swap_steps = [step("swap", op.arg(0), op.arg(1))];
+            client.transact(node, transaction::request_body(&swap_steps)).await.map(|_| op.value())
         }
+        "read" => {
+            let read_steps: Vec<Json> =
+                op.string_args().iter().map(|link_code| step("r", link_code, Json::Null)).collect();
+            parse_targets(&transaction::parse_response(
+                &client.transact(node, transaction::request_body(&read_steps)).await?,
+            )?)
+        }
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }
 
 /// Converts the response of a read transaction to a map from each link to its target.
-fn parse_targets(response: &Value) -> Result<Value, CallError> {
+fn parse_targets(response: &Value) -> OpResult {
     let to_link_and_target = |read_step: &Value| match read_step.as_list()? {
         [_, link, target] => Some((link.clone(), target.clone())),
         _ => None,

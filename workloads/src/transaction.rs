@@ -1,11 +1,12 @@
 //! Encodes transactions for plans and histories. A transaction is a list of micro-operations of the form
 //! `[f, key, value]`, and each micro-operation is one argument.
 
-use netsplit_checker::Value;
+use std::collections::BTreeSet;
+
 use netsplit_runtime::net::call::CallError;
 use serde_json::{Value as Json, json};
 
-use crate::{Script, op};
+use crate::{OpResult, Script, op};
 
 /// The operation name that is used for transactions.
 pub(crate) const TXN: &str = "txn";
@@ -21,9 +22,8 @@ pub(crate) fn request_body(steps: &[Json]) -> String {
 }
 
 /// Parses a transaction's response body into a history value. Invalid JSON is treated as a lost response.
-pub(crate) fn parse_response(body: &str) -> Result<Value, CallError> {
-    let parsed_json: Result<Json, _> = serde_json::from_str(body);
-    parsed_json
+pub(crate) fn parse_response(body: &str) -> OpResult {
+    serde_json::from_str(body)
         .map(|json| op::json_to_value(&json))
         .map_err(|error| CallError::Lost(format!("the answer is no JSON: {error}")))
 }
@@ -31,10 +31,8 @@ pub(crate) fn parse_response(body: &str) -> Result<Value, CallError> {
 /// Returns the distinct keys of all micro-operations in the scripts, sorted.
 pub(crate) fn step_keys(scripts: &[Script]) -> Vec<&str> {
     let steps = scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args);
-    let mut keys: Vec<&str> = steps.filter_map(|step| step[1].as_str()).collect();
-    keys.sort_unstable();
-    keys.dedup();
-    keys
+    let keys: BTreeSet<&str> = steps.filter_map(|step| step[1].as_str()).collect();
+    keys.into_iter().collect()
 }
 
 #[cfg(test)]

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_checker::objects::word_count::WordCount;
 use netsplit_runtime::clients::map_reduce::{job_result, submit};
@@ -15,7 +14,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
+use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `words` workload, which checks that word counts are exact and that no job is lost.
 pub const WORDS: Workload = Workload {
@@ -25,7 +24,7 @@ pub const WORDS: Workload = Workload {
     generate,
     setup: |_| Vec::new(),
     finale: final_reads,
-    client: |net, deadline| over_http(net, deadline, invoke),
+    client: |net, deadline| http_client(net, deadline, invoke),
     checkers: |_| vec![Box::new(WordCount)],
     pure: |op| op.f == "read",
 };
@@ -64,19 +63,16 @@ fn final_reads(scripts: &[Script]) -> Vec<Op> {
     submissions.map(|planned_op| Op::on(planned_op.op.key(), "read", &[])).collect()
 }
 
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        match op.f.as_str() {
-            "submit" => submit(client, node, op.key(), op.arg(0)).await.map(|_| Value::Nil),
-            "read" => match job_result(client, node, op.key()).await? {
-                None => Ok(Value::Nil),
-                Some(counts) => {
-                    let counts = counts.into_iter().map(|(word, count)| Ok((Value::text(word), u64_to_value(count)?)));
-                    Ok(Value::map(counts.collect::<Result<Vec<_>, CallError>>()?))
-                }
-            },
-            unknown_op => Err(unknown_operation(unknown_op)),
-        }
+async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
+    match op.f.as_str() {
+        "submit" => submit(client, node, op.key(), op.arg(0)).await.map(|_| Value::Nil),
+        "read" => match job_result(client, node, op.key()).await? {
+            None => Ok(Value::Nil),
+            Some(counts) => {
+                let counts = counts.into_iter().map(|(word, count)| Ok((Value::text(word), u64_to_value(count)?)));
+                Ok(Value::map(counts.collect::<Result<Vec<_>, CallError>>()?))
+            }
+        },
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
-    .boxed_local()
 }

@@ -39,7 +39,7 @@ pub enum ReadEvidence {
 impl<'h> PassEvidence<'h> {
     pub(super) fn new(facts: &Facts<'h>) -> PassEvidence<'h> {
         let events = &facts.history.events;
-        let is_response = |event: &Event| event.client_process().is_some() && (facts.schema.is_response)(event);
+        let is_response = |event: &Event| event.is_client() && (facts.schema.is_response)(event);
         let reads = facts.data().map(|data| {
             let evidence = reads(data, &facts.operations).map(|(object, read)| relate(read, object));
             evidence.max().unwrap_or(ReadEvidence::BeforeWrites)
@@ -89,8 +89,7 @@ fn load_on(data: &Data<'_>, operations: &[Operation<'_>]) -> Load {
 
 /// Counts the nodes that respond to no request, although one is pending after the first response of another node.
 fn count_silent_nodes(events: &[Event], is_response: impl Fn(&Event) -> bool) -> usize {
-    let requests =
-        events.iter().skip_while(|event| !is_response(event)).filter(|event| event.client_process().is_some());
+    let requests = events.iter().skip_while(|event| !is_response(event)).filter(|event| event.is_client());
     let mut nodes: BTreeSet<&str> = requests.filter_map(|request| request.node.as_deref()).collect();
     for node in events.iter().filter(|event| is_response(event)).filter_map(|response| response.node.as_deref()) {
         nodes.remove(node);
@@ -105,7 +104,7 @@ fn reads<'d, 'h>(
 ) -> impl Iterator<Item = (&'d Object<'h>, &'d Operation<'h>)> {
     let reads = data.objects.values().flat_map(|object| object.reads.iter().map(move |read| (object, &read.operation)));
     let conditional_writes = operations.iter().filter(|operation| reveals_state(data.kind, operation));
-    reads.chain(conditional_writes.filter_map(|write| Some((data.objects.get(&write.invocation.key)?, write))))
+    reads.chain(conditional_writes.filter_map(|write| Some((data.objects.get(write.key())?, write))))
 }
 
 /// Returns whether the response to a write depends on the earlier writes.

@@ -52,6 +52,11 @@ impl<'a> Context<'a> {
         if key.is_empty() { format!("the {noun}") } else { format!("{noun} {}", truncate_text(key.to_owned())) }
     }
 
+    /// Formats a phrase such as ` on key 1`, which is empty if there is no key.
+    pub(super) fn format_key_phrase(&self, preposition: &str, default_noun: &'a str, key: &str) -> String {
+        if key.is_empty() { String::new() } else { format!(" {preposition} {}", self.format_object(default_noun, key)) }
+    }
+
     pub(super) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
         self.operations.binary_search_by_key(&index, Operation::index).ok().map(|position| &self.operations[position])
     }
@@ -66,7 +71,7 @@ impl<'a> Context<'a> {
 
     /// Formats operations as an English list, such as `#1 at n1 and #4 at n2`.
     pub(super) fn format_ops(&self, indices: &[u64]) -> String {
-        format_list(&indices.iter().map(|index| self.format_op(*index)).collect::<Vec<_>>())
+        format_list(indices.iter().map(|index| self.format_op(*index)))
     }
 
     /// Returns whether both operations completed, and each started before the other completed.
@@ -108,8 +113,9 @@ pub(super) fn format_node(name: &Value) -> String {
 }
 
 /// Joins items into an English list, such as `a, b and c`. A long list ends with the number of omitted items.
-pub(super) fn format_list(items: &[String]) -> String {
-    match items {
+pub(super) fn format_list(items: impl IntoIterator<Item = String>) -> String {
+    let items = Vec::from_iter(items);
+    match &items[..] {
         [] => "nothing".to_owned(),
         [only] => only.clone(),
         _ if items.len() > MAX_LISTED => {

@@ -3,6 +3,7 @@
 use super::context::{MAX_LISTED, format_indices, format_list, format_times, format_value, truncate_text};
 use super::{Anomaly, Context, Title};
 use crate::Value;
+use crate::objects::total_queue::ValueHistory;
 
 /// An anomaly that involves a single element of a set.
 #[derive(Debug)]
@@ -34,11 +35,11 @@ impl Anomaly for SetAnomaly {
             SetProblem::Missing { reappears: true, .. } => {
                 Title::new("Missing write", "left a completed write out of a read")
             }
-            SetProblem::Missing { add, confirmed_by: known, .. } if add == known => {
+            SetProblem::Missing { add, confirmed_by, .. } if add == confirmed_by => {
                 Title::new("Lost write", "dropped an acknowledged write")
             }
             SetProblem::Missing { .. } => Title::new("Lost write", "dropped a write that a client had already seen"),
-            SetProblem::Phantom => Title::new("Unexpected value", "returned a value that no client had written"),
+            SetProblem::Phantom => Title::unexpected_value(),
             SetProblem::Failed { .. } => {
                 Title::new("Aborted read", "applied a write that it had reported as unsuccessful")
             }
@@ -48,9 +49,7 @@ impl Anomaly for SetAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let element = format!("{} {}", context.element_noun(), truncate_text(self.element.clone()));
-        let format_set_phrase = |preposition: &str| {
-            if key.is_empty() { String::new() } else { format!(" {preposition} {}", context.format_object("set", key)) }
-        };
+        let format_set_phrase = |preposition| context.format_key_phrase(preposition, "set", key);
         let read = context.format_op(self.read);
         match self.problem {
             SetProblem::Missing { add, confirmed_by: known, reappears } => {
@@ -133,14 +132,13 @@ impl Anomaly for CounterAnomaly {
     }
 
     fn title(&self, _: &Context<'_>) -> Title {
-        match self {
-            CounterAnomaly::TooLow { .. } => Title::new("Undercount", "counted less than it had acknowledged"),
-            CounterAnomaly::TooHigh { .. } => Title::new("Overcount", "counted more than clients had added"),
-            CounterAnomaly::ImpossibleSum { .. } => {
-                Title::new("Wrong count", "returned a total that no updates add up to")
-            }
-            CounterAnomaly::NonMonotonicRead { .. } => Title::new("Non-monotonic read", "let a counter go backward"),
-        }
+        let (name, predicate) = match self {
+            CounterAnomaly::TooLow { .. } => ("Undercount", "counted less than it had acknowledged"),
+            CounterAnomaly::TooHigh { .. } => ("Overcount", "counted more than clients had added"),
+            CounterAnomaly::ImpossibleSum { .. } => ("Wrong count", "returned a total that no updates add up to"),
+            CounterAnomaly::NonMonotonicRead { .. } => ("Non-monotonic read", "let a counter go backward"),
+        };
+        Title::new(name, predicate)
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
@@ -182,27 +180,21 @@ impl Anomaly for CounterAnomaly {
 #[derive(Debug)]
 pub(crate) struct QueueAnomaly {
     pub(crate) message: Value,
-    /// The indices of the enqueues that succeeded.
-    pub(crate) acknowledged_enqueues: Vec<u64>,
-    /// The indices of the enqueues with an unknown outcome.
-    pub(crate) indeterminate_enqueues: Vec<u64>,
-    /// The indices of the enqueues that failed.
-    pub(crate) failed_enqueues: Vec<u64>,
-    /// The indices of the dequeues that returned the message.
-    pub(crate) dequeues: Vec<u64>,
+    /// The enqueues and dequeues of the message.
+    pub(crate) history: ValueHistory,
     /// The index of the last successful drain of the queue.
     pub(crate) drain: Option<u64>,
 }
 
 impl Anomaly for QueueAnomaly {
     fn supporting_operations(&self) -> Vec<u64> {
-        self.drain.filter(|_| self.dequeues.is_empty()).into_iter().collect()
+        self.drain.filter(|_| self.history.dequeues.is_empty()).into_iter().collect()
     }
 
     fn title(&self, _: &Context<'_>) -> Title {
-        if self.acknowledged_enqueues.len() > self.dequeues.len() {
+        if self.history.lost_count() > 0 {
             Title::new("Lost message", "never delivered an acknowledged message")
-        } else if self.acknowledged_enqueues.is_empty() && self.indeterminate_enqueues.is_empty() {
+        } else if self.history.possible_enqueue_count() == 0 {
             Title::new("Unexpected message", "delivered a message that was never successfully enqueued")
         } else {
             Title::new("Duplicate delivery", "delivered a message more often than it was enqueued")
@@ -211,35 +203,28 @@ impl Anomaly for QueueAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let (message, queue) = (format_value(&self.message), context.format_object("queue", key));
-        let possible_enqueues = [&self.acknowledged_enqueues[..], &self.indeterminate_enqueues[..]].concat();
-        let enqueue_sentence = match (&self.acknowledged_enqueues[..], &self.indeterminate_enqueues[..]) {
-            ([], []) if self.failed_enqueues.is_empty() => format!("No client enqueued message {message} in {queue}"),
-            ([], []) => {
+        let ValueHistory { acked_enqueues, pending_enqueues, failed_enqueues, dequeues } = &self.history;
+        let enqueues = context.format_ops(&[&acked_enqueues[..], pending_enqueues].concat());
+        let enqueue_sentence = match (acked_enqueues.len(), pending_enqueues.len()) {
+            (0, 0) if failed_enqueues.is_empty() => format!("No client enqueued message {message} in {queue}"),
+            (0, 0) => {
                 format!(
                     "Every attempt to enqueue message {message} in {queue} failed ({})",
-                    context.format_ops(&self.failed_enqueues)
+                    context.format_ops(failed_enqueues)
                 )
             }
-            ([_], []) => format!(
-                "Enqueue {} put message {message} in {queue} and was acknowledged",
-                context.format_ops(&possible_enqueues)
-            ),
-            ([], [_]) => {
-                format!(
-                    "Enqueue {} sent message {message} to {queue} once, with an unknown outcome",
-                    context.format_ops(&possible_enqueues)
-                )
-            }
-            _ => format!("Enqueues {} sent message {message} to {queue}", context.format_ops(&possible_enqueues)),
+            (1, 0) => format!("Enqueue {enqueues} put message {message} in {queue} and was acknowledged"),
+            (0, 1) => format!("Enqueue {enqueues} sent message {message} to {queue} once, with an unknown outcome"),
+            _ => format!("Enqueues {enqueues} sent message {message} to {queue}"),
         };
-        let delivery_sentence = match (self.dequeues.len(), self.drain) {
+        let delivery_sentence = match (dequeues.len(), self.drain) {
             (0, Some(drain)) => {
                 format!("No dequeue returned it, and neither did the final drain {}", context.format_op(drain))
             }
             (0, None) => "No dequeue returned it".to_owned(),
             (count, _) => {
                 let count = format_times(i64::try_from(count).unwrap_or(i64::MAX));
-                format!("It was delivered {count}, to {}", context.format_ops(&self.dequeues))
+                format!("It was delivered {count}, to {}", context.format_ops(dequeues))
             }
         };
         format!("{enqueue_sentence}. {delivery_sentence}")
@@ -276,16 +261,13 @@ impl Anomaly for SnapshotAnomaly {
     }
 
     fn title(&self, context: &Context<'_>) -> Title {
+        let fractured_read = || Title::new("Fractured read", "returned an inconsistent snapshot");
         match self {
-            SnapshotAnomaly::Unexpected { .. } => {
-                Title::new("Unexpected value", "returned a value that no client had written")
-            }
-            SnapshotAnomaly::Torn { later_consistent_read: Some(_), .. } => {
-                Title::new("Fractured read", "returned an inconsistent snapshot")
-            }
+            SnapshotAnomaly::Unexpected { .. } => Title::unexpected_value(),
+            SnapshotAnomaly::Torn { later_consistent_read: Some(_), .. } => fractured_read(),
             // A swap that was still in progress during the snapshot may have completed correctly afterward.
             SnapshotAnomaly::Torn { read, swap: Some((swap, true)), .. } if context.are_concurrent(*read, *swap) => {
-                Title::new("Fractured read", "returned an inconsistent snapshot")
+                fractured_read()
             }
             SnapshotAnomaly::Torn { repeated_value: None, .. } => Title::new("Torn swap", "lost a value"),
             SnapshotAnomaly::Torn { .. } => Title::new("Torn swap", "duplicated a value instead of swapping it"),
@@ -295,11 +277,8 @@ impl Anomaly for SnapshotAnomaly {
     fn describe(&self, _: &str, context: &Context<'_>) -> String {
         let (read, repeated_value, missing_value, swap, related_swaps, later_consistent_read) = match self {
             SnapshotAnomaly::Unexpected { read, value } => {
-                return format!(
-                    "Snapshot {} contains {}, which no client had created",
-                    context.format_op(*read),
-                    format_value(value)
-                );
+                let (read, value) = (context.format_op(*read), format_value(value));
+                return format!("Snapshot {read} contains {value}, which no client had created");
             }
             SnapshotAnomaly::Torn {
                 read,
@@ -310,25 +289,16 @@ impl Anomaly for SnapshotAnomaly {
                 later_consistent_read,
             } => (read, repeated_value, missing_value, swap, related_swaps, later_consistent_read),
         };
-        let objects = repeated_value.as_ref().map_or_else(String::new, |(_, holders)| {
-            format!(
-                "{}s {}",
-                context.object_noun("key"),
-                format_list(&holders.iter().map(format_value).collect::<Vec<_>>())
-            )
-        });
+        let noun = context.object_noun("key");
         let mut sentences = vec!["Clients only swap values, so every snapshot must contain each value once".to_owned()];
         let mut problems = Vec::new();
-        problems.extend(
-            repeated_value
-                .iter()
-                .map(|(value, _)| format!("shows the same value {} for {objects}", format_value(value))),
-        );
-        problems.extend(
-            missing_value
-                .iter()
-                .map(|(value, create)| format!("is missing {}, which #{create} created", format_value(value))),
-        );
+        if let Some((value, holders)) = repeated_value {
+            let holders = format_list(holders.iter().map(format_value));
+            problems.push(format!("shows the same value {} for {noun}s {holders}", format_value(value)));
+        }
+        if let Some((value, create)) = missing_value {
+            problems.push(format!("is missing {}, which #{create} created", format_value(value)));
+        }
         sentences.push(format!("Snapshot {} {}", context.format_op(*read), problems.join(", and ")));
         sentences.extend(swap.iter().map(|(swap, is_acknowledged)| {
             let outcome = match (is_acknowledged, context.are_concurrent(*read, *swap)) {
@@ -336,15 +306,10 @@ impl Anomaly for SnapshotAnomaly {
                 (true, false) => "was acknowledged",
                 (false, _) => "has an unknown outcome",
             };
-            format!(
-                "Transaction {} was a swap between these {}s and {outcome}",
-                context.format_op(*swap),
-                context.object_noun("key")
-            )
+            format!("Transaction {} was a swap between these {noun}s and {outcome}", context.format_op(*swap))
         }));
         if (1..=MAX_LISTED).contains(&related_swaps.len()) {
-            let (swap_noun, noun) =
-                (if related_swaps.len() == 1 { "Swap" } else { "Swaps" }, context.object_noun("key"));
+            let swap_noun = if related_swaps.len() == 1 { "Swap" } else { "Swaps" };
             let timing = match related_swaps[..] {
                 [first, second] if context.are_concurrent(first, second) => "ran concurrently and each ",
                 _ => "",

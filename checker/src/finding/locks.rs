@@ -79,16 +79,17 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
 
 impl Anomaly for LockAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
-        match self {
-            LockAnomaly::TwoHolders(_) => Title::new("Two lock holders", "granted a lock that was already held"),
-            LockAnomaly::HolderForgotten { .. } => Title::new("Lost lock", "forgot who held a lock"),
-            LockAnomaly::StillHeld { .. } => Title::new("Lost release", "refused to grant a lock that was free"),
-            LockAnomaly::StaleToken { .. } => Title::new("Stale fencing token", "went back to an outdated token"),
+        let (name, predicate) = match self {
+            LockAnomaly::TwoHolders(_) => ("Two lock holders", "granted a lock that was already held"),
+            LockAnomaly::HolderForgotten { .. } => ("Lost lock", "forgot who held a lock"),
+            LockAnomaly::StillHeld { .. } => ("Lost release", "refused to grant a lock that was free"),
+            LockAnomaly::StaleToken { .. } => ("Stale fencing token", "went back to an outdated token"),
             LockAnomaly::TokenReused { .. } => {
-                Title::new("Reused fencing token", "issued a token that was not newer than an earlier token")
+                ("Reused fencing token", "issued a token that was not newer than an earlier token")
             }
-            LockAnomaly::WronglyRejected { .. } => Title::new("Wrong rejection", "rejected a write with a valid token"),
-        }
+            LockAnomaly::WronglyRejected { .. } => ("Wrong rejection", "rejected a write with a valid token"),
+        };
+        Title::new(name, predicate)
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
@@ -172,22 +173,19 @@ pub(crate) struct LeaderAnomaly {
 
 impl Anomaly for LeaderAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
-        match (self.conflict, self.runs[0].leader == self.runs[1].leader) {
+        let (name, predicate) = match (self.conflict, self.runs[0].leader == self.runs[1].leader) {
             (JobRunConflict::OlderToken | JobRunConflict::OlderTokenHigherNumber, false) => {
-                Title::new("Two leaders", "let an old leader run the job after a new leader had taken over")
+                ("Two leaders", "let an old leader run the job after a new leader had taken over")
             }
             (JobRunConflict::OlderToken | JobRunConflict::OlderTokenHigherNumber, true) => {
-                Title::new("Stale fencing token", "ran the job with an outdated token")
+                ("Stale fencing token", "ran the job with an outdated token")
             }
-            (JobRunConflict::SameToken, _) => Title::new("Two leaders", "gave the same fencing token to two nodes"),
-            (JobRunConflict::SameNumber, false) => {
-                Title::new("Two leaders", "let two nodes issue the same sequence number")
-            }
-            (JobRunConflict::SameNumber, true) => {
-                Title::new("Duplicate number", "issued the same sequence number twice")
-            }
-            (JobRunConflict::LowerNumber, _) => Title::new("Number went back", "issued sequence numbers out of order"),
-        }
+            (JobRunConflict::SameToken, _) => ("Two leaders", "gave the same fencing token to two nodes"),
+            (JobRunConflict::SameNumber, false) => ("Two leaders", "let two nodes issue the same sequence number"),
+            (JobRunConflict::SameNumber, true) => ("Duplicate number", "issued the same sequence number twice"),
+            (JobRunConflict::LowerNumber, _) => ("Number went back", "issued sequence numbers out of order"),
+        };
+        Title::new(name, predicate)
     }
 
     fn describe(&self, _: &str, _: &Context<'_>) -> String {

@@ -53,18 +53,12 @@ impl LostWrite<'_> {
             }
             DataType::Set | DataType::List => Effect::Added(self.value.clone()),
         };
-
-        operations.sort_unstable();
-        operations.dedup();
         let evidence = Evidence {
-            anomaly: "lost".to_owned(),
-            operations,
             steps: vec![format!("#{write} was acknowledged"), format!("#{read} is a final read, and misses a write")],
             culprit: Some(read),
-            key: self.key.to_key_string(),
-            ..Evidence::default()
+            ..Evidence::new("lost", self.key, operations).sorted()
         };
-        Finding::new(Box::new(Loss { write, read, effect }), evidence)
+        Finding::new(Loss { write, read, effect }, evidence)
     }
 }
 
@@ -114,7 +108,7 @@ impl Anomaly for Loss {
                 "Write {write} added {} {}{} and was acknowledged. Neither {read} nor any other final read includes it",
                 context.element_noun(),
                 format_value(element),
-                if key.is_empty() { String::new() } else { format!(" to {}", object("key")) }
+                context.format_key_phrase("to", "key", key)
             ),
         }
     }

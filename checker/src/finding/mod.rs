@@ -75,6 +75,11 @@ pub struct Title {
 }
 
 impl Title {
+    /// The title of every anomaly in which a read returns a value that was never written.
+    fn unexpected_value() -> Title {
+        Title::new("Unexpected value", "returned a value that no client had written")
+    }
+
     pub(crate) fn new(name: &'static str, predicate: impl Into<String>) -> Title {
         Title { name, predicate: predicate.into() }
     }
@@ -92,13 +97,13 @@ pub struct Finding {
 
 impl Finding {
     /// Creates a finding and renders the summary of its evidence.
-    pub(crate) fn new(anomaly: Box<dyn Anomaly>, evidence: Evidence) -> Finding {
+    pub(crate) fn new(anomaly: impl Anomaly + 'static, evidence: Evidence) -> Finding {
         Finding::from_rendered_evidence(anomaly, evidence).with_rendered_summary()
     }
 
     /// Creates a finding for evidence that already has its summary.
-    pub(crate) fn from_rendered_evidence(anomaly: Box<dyn Anomaly>, evidence: Evidence) -> Finding {
-        Finding { evidence, anomaly, final_read: None }
+    pub(crate) fn from_rendered_evidence(anomaly: impl Anomaly + 'static, evidence: Evidence) -> Finding {
+        Finding { evidence, anomaly: Box::new(anomaly), final_read: None }
     }
 
     /// Records that the model allows stale reads before the history index `settled_from`, and renders the summary

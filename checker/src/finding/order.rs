@@ -63,13 +63,12 @@ impl Anomaly for NoValidOrder {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let key_phrase =
-            if key.is_empty() { String::new() } else { format!(" on {}", context.format_object("key", key)) };
+        let key_phrase = context.format_key_phrase("on", "key", key);
         let format_op = |(index, description): &(u64, String)| format!("{} ({description})", context.format_op(*index));
         let mut sentences =
             vec![format!("No order of the operations{key_phrase} explains {}", format_op(&self.culprit))];
         let recent_ops = &self.other_ops[self.other_ops.len().saturating_sub(MAX_LISTED)..];
-        let op_list = format_list(&recent_ops.iter().map(format_op).collect::<Vec<_>>());
+        let op_list = format_list(recent_ops.iter().map(format_op));
         sentences.push(match self.other_ops.len() {
             0 => "That result is impossible even without any other operation".to_owned(),
             1 => format!("The only other operation involved is {op_list}"),

@@ -50,7 +50,7 @@ impl Anomaly for NameAnomaly {
                     |HoldingPeriod { process, first_seen_by: first, last_seen_by: last }: &HoldingPeriod| {
                         let mut observing_ops = vec![format_op(first.min(last)), format_op(first.max(last))];
                         observing_ops.dedup();
-                        format!("Process {} held it in {}", format_value(process), format_list(&observing_ops))
+                        format!("Process {} held it in {}", format_value(process), format_list(observing_ops))
                     };
                 format!(
                     "Two processes held {name} at the same time. {}. {}. A process never regains a name, so they cannot \
@@ -110,15 +110,14 @@ pub(crate) enum MemberProblem {
 
 impl Anomaly for MemberAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
-        match self.problem {
-            MemberProblem::NeverJoined { .. } => Title::new("Unexpected member", "listed a member that never joined"),
-            MemberProblem::Missing { .. } => Title::new("Lost member", "dropped a live member from its group"),
-            MemberProblem::Left { .. } => Title::new("Stale member", "kept listing a member that had left"),
-            MemberProblem::Died { .. } => Title::new("Dead member", "kept listing a member that had died"),
-            MemberProblem::ReadsDisagree { .. } => {
-                Title::new("Divergence", "still gave different results after the settle time")
-            }
-        }
+        let (name, predicate) = match self.problem {
+            MemberProblem::NeverJoined { .. } => ("Unexpected member", "listed a member that never joined"),
+            MemberProblem::Missing { .. } => ("Lost member", "dropped a live member from its group"),
+            MemberProblem::Left { .. } => ("Stale member", "kept listing a member that had left"),
+            MemberProblem::Died { .. } => ("Dead member", "kept listing a member that had died"),
+            MemberProblem::ReadsDisagree { .. } => ("Divergence", "still gave different results after the settle time"),
+        };
+        Title::new(name, predicate)
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
@@ -184,7 +183,7 @@ impl Anomaly for PlacementAnomaly {
         let process = context.format_object("process", key);
         let format_nodes = |nodes: &[Value]| match nodes {
             [] => "no node".to_owned(),
-            _ => format_list(&nodes.iter().map(format_node).collect::<Vec<_>>()),
+            _ => format_list(nodes.iter().map(format_node)),
         };
         match self {
             PlacementAnomaly::NotRunning { start, lookup } => format!(
@@ -264,18 +263,17 @@ pub(crate) enum WordCountAnomaly {
 
 impl Anomaly for WordCountAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
-        match self {
-            WordCountAnomaly::Phantom { .. } => {
-                Title::new("Unexpected job", "returned a job that no client had submitted")
-            }
-            WordCountAnomaly::Lost { .. } => Title::new("Lost job", "dropped a job that it had accepted"),
+        let (name, predicate) = match self {
+            WordCountAnomaly::Phantom { .. } => ("Unexpected job", "returned a job that no client had submitted"),
+            WordCountAnomaly::Lost { .. } => ("Lost job", "dropped a job that it had accepted"),
             WordCountAnomaly::Miscounted { expected_count: expected, actual_count: counted, .. }
                 if counted > expected =>
             {
-                Title::new("Overcount", "counted a word more often than it occurs")
+                ("Overcount", "counted a word more often than it occurs")
             }
-            WordCountAnomaly::Miscounted { .. } => Title::new("Undercount", "counted a word less often than it occurs"),
-        }
+            WordCountAnomaly::Miscounted { .. } => ("Undercount", "counted a word less often than it occurs"),
+        };
+        Title::new(name, predicate)
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {

@@ -57,7 +57,7 @@ impl Access {
 
     /// Returns the value that the operation stored, or may have stored.
     fn written_value(&self) -> Option<&Value> {
-        self.op.written_value().filter(|_| !self.is_rejected())
+        self.op.stored_value(self.ret.as_ref())
     }
 
     /// Returns the value that the register held according to the response.
@@ -155,9 +155,7 @@ impl Anomaly for RegisterAnomaly {
             RegisterAnomaly::NeverWritten { unsuccessful_write: Some(_), .. } => {
                 Title::new("Aborted read", "applied a write that it had reported as unsuccessful")
             }
-            RegisterAnomaly::NeverWritten { .. } => {
-                Title::new("Unexpected value", "returned a value that no client had written")
-            }
+            RegisterAnomaly::NeverWritten { .. } => Title::unexpected_value(),
         }
     }
 
@@ -166,8 +164,8 @@ impl Anomaly for RegisterAnomaly {
         let format_subject = |access: &Access| access.format_subject(context);
         let format_written_value = |write: &Access| write.op.written_value().map_or_else(String::new, format_value);
         match self {
-            RegisterAnomaly::Stale { old, new, old_value_op: after, read } => {
-                describe_stale(old.as_ref(), new, *after, read, &object, context)
+            RegisterAnomaly::Stale { old, new, old_value_op, read } => {
+                describe_stale(old.as_ref(), new, *old_value_op, read, &object, context)
             }
             RegisterAnomaly::WronglyRejected(write) => format!(
                 "{} was rejected, although {object} had {}",
@@ -218,7 +216,7 @@ impl Anomaly for RegisterAnomaly {
                 context.format_delay(write.index, read.index),
                 read.describe_observation(""),
                 base.index,
-                format_list(&chain.iter().map(|cas| context.format_op(cas.index)).collect::<Vec<_>>()),
+                format_list(chain.iter().map(|cas| context.format_op(cas.index))),
                 write.index,
             ),
             RegisterAnomaly::NeverWritten { read, unsuccessful_write: denied } => {

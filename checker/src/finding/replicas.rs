@@ -46,9 +46,7 @@ impl Anomaly for ReplicaAnomaly {
                 Title::new("Lost delete", "kept a value that had been deleted")
             }
             ReplicaAnomaly::Overwritten { .. } => Title::new("Lost write", "kept a value that had been overwritten"),
-            ReplicaAnomaly::NeverWritten { .. } => {
-                Title::new("Unexpected value", "returned a value that no client had written")
-            }
+            ReplicaAnomaly::NeverWritten { .. } => Title::unexpected_value(),
             ReplicaAnomaly::WronglyRejected { .. } => {
                 Title::new("Wrong rejection", "rejected a write whose condition was met")
             }

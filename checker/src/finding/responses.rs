@@ -17,18 +17,14 @@ struct WrongResponse {
 
 /// Describes the response to the last of `operations`, which fits none of the `states` that the earlier ones can leave.
 pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Finding {
-    let culprit = operations.last().expect("an operation got the response");
+    let key = operations.last().expect("an operation got the response").key();
     let requests: Vec<_> = operations.iter().map(|operation| (operation.index(), describe(operation))).collect();
 
     let evidence = Evidence {
-        anomaly: "wrong-response".to_owned(),
-        operations: operations.iter().map(Operation::index).collect(),
         steps: requests.iter().map(|(index, text)| format!("#{index} {text}")).collect(),
-        culprit: Some(culprit.index()),
-        key: culprit.invocation.key.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new("wrong-response", key, operations.iter().map(Operation::index))
     };
-    Finding::new(Box::new(WrongResponse { requests, states }), evidence)
+    Finding::new(WrongResponse { requests, states }, evidence)
 }
 
 /// Returns text such as `(claim "a") was acknowledged`.
@@ -38,7 +34,7 @@ fn describe(operation: &Operation<'_>) -> String {
         "clear" => "delete",
         name => name,
     };
-    let argument = &operation.invocation.value;
+    let argument = operation.argument();
     let response = operation.completion.map_or(&Value::Nil, |completion| &completion.value);
 
     let result = match (name, response.as_refused()) {
@@ -66,8 +62,7 @@ impl Anomaly for WrongResponse {
         let sentences: Vec<String> =
             listed.iter().map(|(index, text)| format!("{} {text}", context.format_op(*index))).collect();
 
-        let object =
-            if key.is_empty() { String::new() } else { format!(" for {}", context.format_object("link", key)) };
+        let object = context.format_key_phrase("for", "link", key);
         let objection = match self.states.as_slice() {
             [state] => format!("although {state}"),
             _ => "which no earlier write explains".to_owned(),

@@ -3,10 +3,10 @@
 //! Each line is `r KEY VALUE` or `w KEY VALUE`. A line of `-` separates transactions, and a line of `=` separates
 //! sessions.
 
+use super::ReadResult;
 use super::cursor::ReadContext;
 use super::input::Input;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, build_history, parse_token};
-use super::{FormatError, ReadResult};
 use crate::excerpt::truncate_for_display;
 
 pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
@@ -28,7 +28,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         Ok(())
     })?;
     finish_transaction(&mut sessions, &mut transaction);
-    let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
+    let history = build_history(sessions, context).map_err(|reason| input.error(reason))?;
     Ok((history, Vec::new()))
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::excerpt::truncate_for_display;
-use crate::{Actor, Event, Kind};
+use crate::{Actor, Event, Kind, Value};
 
 /// The maximum number of clients that a warning lists by name.
 const MAX_LISTED_CLIENTS: usize = 4;
@@ -55,7 +55,7 @@ pub(super) fn number_named_clients(events: &mut [Event]) -> Option<String> {
 fn format_renaming_warning(names: &[Arc<str>], numbers: &BTreeMap<Arc<str>, u64>) -> Option<String> {
     let renamed_clients: Vec<&Arc<str>> = names.iter().filter(|name| name.parse() != Ok(numbers[*name])).collect();
     let mappings = renamed_clients.iter().take(MAX_LISTED_CLIENTS).map(|name| {
-        let short_name = truncate_for_display(&name.escape_debug().to_string());
+        let short_name = truncate_for_display(name.escape_debug());
         format!("`{short_name}` is process {}", numbers[*name])
     });
     let mappings = mappings.collect::<Vec<_>>().join(", ");
@@ -173,8 +173,8 @@ fn match_score(invocation: &Event, completion: &Event) -> u8 {
 }
 
 /// Returns whether two transactions perform the same operations on the same keys, ignoring the values.
-fn have_same_steps(invoked_steps: &[crate::Value], completed_steps: &[crate::Value]) -> bool {
-    let step = |value: &crate::Value| value.as_list().map(|step| step.iter().take(2).cloned().collect::<Vec<_>>());
+fn have_same_steps(invoked_steps: &[Value], completed_steps: &[Value]) -> bool {
+    let step = |value: &Value| value.as_list().map(|step| step.iter().take(2).cloned().collect::<Vec<_>>());
     invoked_steps.len() == completed_steps.len()
         && invoked_steps.iter().zip(completed_steps).all(|(a, b)| step(a).is_some() && step(a) == step(b))
 }

@@ -58,7 +58,7 @@ impl CoarseTimes {
         // The operations of a single process keep the order of their rows.
         let has_several_processes = events.iter().any(|event| event.process != events[0].process);
         let collapse = (is_collapsed && has_several_processes)
-            .then(|| FormatError { line: first_line, reason: "many operations have the same time".to_owned() });
+            .then(|| FormatError::new(first_line, "many operations have the same time"));
 
         let Some(mut error) = self.rounding().or(collapse) else { return Ok(()) };
         error.reason.push_str(

@@ -4,7 +4,7 @@ use crate::{Actor, Event, Kind, Value};
 
 /// Returns whether every event of a client completes a transaction, and there is such an event.
 pub(super) fn has_only_completed_transactions(events: &[Event]) -> bool {
-    let mut client_events = events.iter().filter(|event| event.client_process().is_some()).peekable();
+    let mut client_events = events.iter().filter(|event| event.is_client()).peekable();
     client_events.peek().is_some() && client_events.all(|event| event.kind != Kind::Invoke && &*event.f == "txn")
 }
 

@@ -121,9 +121,9 @@ fn meaning_of_zero(operations: &[Operation<'_>]) -> Option<Zero> {
 
     // If every conditional write returned 0 and one of their values was read, 0 may be an acknowledgment.
     let new_values: BTreeSet<_> =
-        conditional_writes.map(|(write, _)| (&write.invocation.key, last_scalar(&write.invocation.value))).collect();
-    let was_read = results(operations, is_read)
-        .any(|(read, result)| new_values.contains(&(&read.invocation.key, last_scalar(result))));
+        conditional_writes.map(|(write, _)| (write.key(), last_scalar(write.argument()))).collect();
+    let was_read =
+        results(operations, is_read).any(|(read, result)| new_values.contains(&(read.key(), last_scalar(result))));
     Some(if was_read { Zero::Ambiguous } else { Zero::Rejection })
 }
 

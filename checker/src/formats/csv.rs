@@ -24,7 +24,7 @@ use crate::{Actor, Event, History, Value, escape};
 pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let prefix = String::from_utf8_lossy(input.prefix());
     if prefix.trim().is_empty() {
-        return Err(FormatError { line: 1, reason: "expected a header row, found the end of the file".to_owned() });
+        return Err(FormatError::new(1, "expected a header row, found the end of the file"));
     }
     match Header::detect(&prefix) {
         Some(header) if header.is_native() => read_native(input, context),
@@ -81,10 +81,7 @@ fn parse_event(record: &Record, context: &mut ReadContext) -> Result<Event, Stri
             _ if name == "type" && !is_native => {
                 columns::parse_kind(text).map_or_else(|| Value::from(text), |kind| Value::from(kind_name(kind)))
             }
-            _ => {
-                context.charge_memory(text.len())?;
-                Value::Text(context.intern(text))
-            }
+            _ => context.text_value(text)?,
         };
         fields.set(name, value)?;
     }

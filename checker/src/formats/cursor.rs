@@ -1,18 +1,16 @@
 //! A cursor over the text of one record. The cursor enforces the memory and nesting limits for all value parsers.
 
 use std::collections::BTreeSet;
-use std::hash::BuildHasher;
-use std::mem::size_of;
+use std::hash::Hash;
 use std::sync::Arc;
-
-use hashbrown::HashMap;
 
 use super::ignored_fields::IgnoredFields;
 use super::{FormatError, Limits};
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::{HashMap, hash_of};
 
 /// The state shared by all records of a file: the limits, the memory used so far, and the interned values.
+#[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub(super) struct ReadContext {
     limits: Limits,
@@ -21,7 +19,7 @@ pub(super) struct ReadContext {
     /// Interned transaction steps. Each step usually appears twice, in the invocation and in the completion.
     interned_lists: Vec<Option<Arc<[Value]>>>,
     /// The EDN type with which each short string first appeared.
-    first_text_kinds: HashMap<Arc<str>, EdnTextKind, BuildWordHasher>,
+    first_text_kinds: HashMap<Arc<str>, EdnTextKind>,
     /// The positions of the events that are marked as final.
     pub(super) final_positions: BTreeSet<usize>,
     /// Whether the events were sorted by timestamp.
@@ -51,20 +49,18 @@ const MAX_INTERNED_BYTES: usize = 64;
 /// The overhead that the allocator and the reference counts of an `Arc` add to a string or list.
 const ALLOCATION_OVERHEAD_BYTES: usize = 32;
 
+fn intern_slot(value: &(impl Hash + ?Sized)) -> usize {
+    // The hasher has no random seed, so that parsing is deterministic across processes.
+    usize::try_from(hash_of(value) >> 32).unwrap_or(0) % INTERN_SLOTS
+}
+
 impl ReadContext {
     pub(super) fn new(limits: Limits) -> ReadContext {
         ReadContext {
             limits,
-            used_bytes: 0,
             interned_strings: vec![None; INTERN_SLOTS],
-            interned_lists: Vec::new(),
-            first_text_kinds: HashMap::default(),
-            final_positions: BTreeSet::new(),
-            sorted_by_time: false,
-            ignored_fields: IgnoredFields::default(),
             has_real_time_order: true,
-            is_native: false,
-            has_rejected_field: false,
+            ..ReadContext::default()
         }
     }
 
@@ -73,9 +69,7 @@ impl ReadContext {
         if text.len() > MAX_INTERNED_BYTES {
             return text.into();
         }
-        // The hasher has no random seed, so that parsing is deterministic across processes.
-        let hash = BuildWordHasher::default().hash_one(text);
-        let slot = &mut self.interned_strings[usize::try_from(hash >> 32).unwrap_or(0) % INTERN_SLOTS];
+        let slot = &mut self.interned_strings[intern_slot(text)];
         match slot {
             Some(cached) if **cached == *text => Arc::clone(cached),
             _ => Arc::clone(slot.insert(text.into())),
@@ -86,8 +80,7 @@ impl ReadContext {
         if self.interned_lists.is_empty() {
             self.interned_lists.resize(INTERN_SLOTS, None);
         }
-        let hash = BuildWordHasher::default().hash_one(items);
-        &mut self.interned_lists[usize::try_from(hash >> 32).unwrap_or(0) % INTERN_SLOTS]
+        &mut self.interned_lists[intern_slot(items)]
     }
 
     /// Returns the interned list that equals `items`, if any, and refunds the memory that was charged for `items`.
@@ -97,13 +90,9 @@ impl ReadContext {
         Some(cached)
     }
 
-    fn intern_list(&mut self, list: &Arc<[Value]>) {
-        *self.list_slot(list) = Some(Arc::clone(list));
-    }
-
     /// Charges `bytes` against the memory limit. Returns an error if the limit is exceeded.
     pub(super) fn charge_memory(&mut self, bytes: usize) -> Result<(), String> {
-        self.used_bytes = self.used_bytes.saturating_add(u64::try_from(bytes).unwrap_or(u64::MAX));
+        self.used_bytes = self.used_bytes.saturating_add(bytes as u64);
         if self.used_bytes <= self.limits.memory_bytes {
             return Ok(());
         }
@@ -111,6 +100,12 @@ impl ReadContext {
         let hint =
             "raise the limit with --max-memory, or check part of the history, such as a few keys or the first lines";
         Err(format!("the history exceeds the memory limit of {limit} bytes; {hint}"))
+    }
+
+    /// Charges for `text` and returns it as a value.
+    pub(super) fn text_value(&mut self, text: &str) -> Result<Value, String> {
+        self.charge_memory(text.len())?;
+        Ok(Value::Text(self.intern(text)))
     }
 
     /// Returns the number of bytes charged so far. Pass it to [`ReadContext::restore_memory_used`] to refund values
@@ -205,6 +200,11 @@ impl<'t, 's> Cursor<'t, 's> {
         Err(ParseError { offset: self.offset, reason: reason.into() })
     }
 
+    /// Returns an error that says what was `expected` and what comes next instead.
+    pub(super) fn fail_expecting<T>(&self, expected: &str) -> Result<T, ParseError> {
+        self.fail(format!("expected {expected}, found {}", self.describe_next()))
+    }
+
     /// Describes the next character for an error message.
     pub(super) fn describe_next(&self) -> String {
         match self.text[self.offset..].chars().next() {
@@ -236,6 +236,12 @@ impl<'t, 's> Cursor<'t, 's> {
     pub(super) fn text_value(&mut self, text: &str) -> Result<Value, ParseError> {
         self.charge_memory(text.len())?;
         Ok(Value::Text(self.context.intern(text)))
+    }
+
+    /// Charges for `text`, which is a number that does not fit `i64`, and returns it as a value.
+    pub(super) fn number_value(&mut self, text: &str) -> Result<Value, ParseError> {
+        self.charge_memory(text.len())?;
+        Ok(Value::Number(self.context.intern(text)))
     }
 
     /// Builds the value for an EDN keyword, string or symbol.
@@ -271,7 +277,7 @@ impl<'t, 's> Cursor<'t, 's> {
         self.charge_memory(ALLOCATION_OVERHEAD_BYTES)?;
         let list: Arc<[Value]> = items.into();
         if is_step {
-            self.context.intern_list(&list);
+            *self.context.list_slot(&list) = Some(Arc::clone(&list));
         }
         Ok(Value::List(list))
     }

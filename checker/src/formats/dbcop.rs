@@ -48,14 +48,13 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
                 sessions.last_mut().expect("a session was started").1.push(transaction);
             }
             _ => {
-                let reason = "expected an array of sessions, each an array of transactions".to_owned();
-                return Err(FormatError { line, reason });
+                return Err(FormatError::new(line, "expected an array of sessions, each an array of transactions"));
             }
         }
     }
     let mut warnings = vec!["read as a dbcop history, which has sessions but no timestamps".to_owned()];
     warnings.extend(assume_initial_zero(&mut sessions));
-    let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
+    let history = build_history(sessions, context).map_err(|reason| input.error(reason))?;
     Ok((history, warnings))
 }
 
@@ -69,18 +68,16 @@ fn parse_transaction(
     let value =
         parse_single_value(&mut Cursor::new(text, context)).map_err(|error| to_format_error(error, text, line))?;
     context.restore_memory_used(memory_before);
-    let error_at_line = |reason: String| FormatError { line, reason };
     let transaction = transaction_from_value(&value).ok_or_else(|| {
-        error_at_line("expected a transaction whose `events` are each a `Read` or a `Write`".to_owned())
+        FormatError::new(line, "expected a transaction whose `events` are each a `Read` or a `Write`")
     })?;
-    context.charge_memory(MICRO_OP_BYTES * transaction.steps.len()).map_err(error_at_line)?;
+    context.charge_memory(MICRO_OP_BYTES * transaction.steps.len()).map_err(|reason| FormatError { line, reason })?;
     Ok(transaction)
 }
 
 fn transaction_from_value(value: &Value) -> Option<Transaction> {
-    let fields = value.as_map()?;
-    let has_flag = |name: &str, expected: bool| fields.get(&Value::from(name)) == Some(&Value::Bool(expected));
-    let events = fields.get(&Value::from("events"))?.as_list()?;
+    let has_flag = |name, expected| value.field(name) == Some(&Value::Bool(expected));
+    let events = value.field("events")?.as_list()?;
     let steps = events.iter().map(event_to_micro_ops).collect::<Option<Vec<_>>>()?;
     Some(Transaction {
         steps: steps.into_iter().flatten().collect(),
@@ -91,18 +88,14 @@ fn transaction_from_value(value: &Value) -> Option<Transaction> {
 /// Converts a dbcop event to a single read or write, or to an empty list if it did not succeed. Returns `None` if the
 /// event is malformed.
 fn event_to_micro_ops(event: &Value) -> Option<Vec<MicroOp>> {
-    let fields = event.as_map()?;
-    let get_field =
-        |fields: &std::collections::BTreeMap<Value, Value>, name: &str| fields.get(&Value::from(name)).cloned();
-    let (is_write, fields) = match (get_field(fields, "Write"), get_field(fields, "Read")) {
-        (Some(is_write), None) => (true, is_write),
+    let (is_write, access) = match (event.field("Write"), event.field("Read")) {
+        (Some(write), None) => (true, write),
         (None, Some(read)) => (false, read),
-        _ => (get_field(fields, "write")? == Value::Bool(true), event.clone()),
+        _ => (*event.field("write")? == Value::Bool(true), event),
     };
-    let fields = fields.as_map()?;
-    if get_field(fields, "success") == Some(Value::Bool(false)) {
+    if access.field("success") == Some(&Value::Bool(false)) {
         return Some(Vec::new());
     }
-    let value = get_field(fields, "version").or_else(|| get_field(fields, "value"))?;
-    Some(vec![MicroOp { is_write, key: get_field(fields, "variable")?, value }])
+    let value = access.field("version").or_else(|| access.field("value"))?.clone();
+    Some(vec![MicroOp { is_write, key: access.field("variable")?.clone(), value }])
 }

@@ -22,3 +22,8 @@ pub(super) fn numeric_text(value: &Value) -> Option<String> {
     };
     parse_decimal(&text, 0).map(|_| text)
 }
+
+/// Returns whether `text` consists of one or more decimal digits.
+pub(super) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}

@@ -50,8 +50,7 @@ fn strip_json_preamble(text: &str) -> Option<&str> {
 pub(super) fn unknown_format_message(prefix: &[u8]) -> String {
     let text = String::from_utf8_lossy(prefix);
     let Some(line) = text.lines().find(|line| !line.trim().is_empty()) else { return "the file is empty".to_owned() };
-    let (excerpt, format_names) =
-        (truncate_for_display(&line.escape_debug().to_string()), Format::ALL.map(Format::name).join(", "));
+    let (excerpt, format_names) = (truncate_for_display(line.escape_debug()), Format::ALL.map(Format::name).join(", "));
     format!(
         "unrecognized format: the file begins with `{excerpt}`. A CSV file needs a header such as \
          start,end,client,f,key,value. To set the format, use --input-format with one of {format_names}"

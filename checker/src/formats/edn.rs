@@ -20,7 +20,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
     let is_test_map = starts_with_test_map(&String::from_utf8_lossy(input.prefix()));
     if is_test_map {
         skip_to_history(input)?;
-        importer.warn("reading the history from `:history` and ignoring the rest of the file".to_owned());
+        importer.warn("reading the history from `:history` and ignoring the rest of the file");
     }
     let mut closing_bracket = None;
     let mut is_first_token = true;
@@ -29,8 +29,12 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         match byte {
             b'[' if is_first_token => closing_bracket = Some(b']'),
             b'(' if is_first_token => closing_bracket = Some(b')'),
-            _ if Some(byte) == closing_bracket && is_test_map => return importer.finish(context),
-            _ if Some(byte) == closing_bracket => return finish_at_eof(input, importer, context),
+            _ if Some(byte) == closing_bracket => {
+                if !is_test_map && input.next_token(Syntax::Edn)?.is_some() {
+                    return Err(input.error("unexpected text after the closing bracket of the history"));
+                }
+                return importer.finish(context);
+            }
             b'{' | b'#' => {
                 input.read_form(byte, Syntax::Edn, &mut form_bytes)?;
                 let text = decode_utf8(&form_bytes, line)?;
@@ -46,16 +50,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         is_first_token = false;
     }
     let Some(closing_bracket) = closing_bracket else { return importer.finish(context) };
-    let reason = format!("the file ends before the closing `{}`", char::from(closing_bracket));
-    Err(FormatError { line: input.line, reason })
-}
-
-fn finish_at_eof(input: &mut Input<'_>, importer: Importer, context: &mut ReadContext) -> ReadResult {
-    if input.next_token(Syntax::Edn)?.is_none() {
-        return importer.finish(context);
-    }
-    let reason = "unexpected text after the closing bracket of the history".to_owned();
-    Err(FormatError { line: input.line, reason })
+    Err(input.error(format!("the file ends before the closing `{}`", char::from(closing_bracket))))
 }
 
 const HISTORY_KEYWORD: &str = ":history";
@@ -63,13 +58,8 @@ const HISTORY_KEYWORD: &str = ":history";
 /// Returns whether the file starts with a map that has a `:history` field, such as a Jepsen test map, rather than with
 /// an operation.
 fn starts_with_test_map(prefix: &str) -> bool {
-    let is_map = prefix.trim_start().starts_with('{');
-    let keyword_split =
-        prefix.split_once(HISTORY_KEYWORD).map(|(text_before_keyword, rest)| (text_before_keyword, rest.trim_start()));
-    is_map
-        && keyword_split.is_some_and(|(text_before_keyword, rest)| {
-            !text_before_keyword.contains(":type") && rest.starts_with(['[', '('])
-        })
+    let Some((before, after)) = prefix.split_once(HISTORY_KEYWORD) else { return false };
+    prefix.trim_start().starts_with('{') && !before.contains(":type") && after.trim_start().starts_with(['[', '('])
 }
 
 /// Consumes the input up to the bracket that opens the history.
@@ -117,7 +107,7 @@ fn parse_fields(text: &str, context: &mut ReadContext) -> Result<Option<Fields>,
     skip_whitespace(&mut cursor)?;
     match cursor.peek() {
         None => Ok(Some(fields)),
-        Some(_) => cursor.fail(format!("expected nothing after the operation, found {}", cursor.describe_next())),
+        Some(_) => cursor.fail_expecting("nothing after the operation"),
     }
 }
 

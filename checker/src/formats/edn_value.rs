@@ -9,9 +9,11 @@
 use std::io::{self, Write};
 
 use super::cursor::{Cursor, EdnTextKind, ParseError};
+use super::decimal::is_digits;
 use super::json_value::parse_quoted;
 use crate::Value;
 use crate::excerpt::truncate_for_display;
+use crate::history::lint::MICRO_OP_NAMES;
 
 const NUMBER_TAG: &str = "netsplit/number";
 
@@ -47,7 +49,7 @@ pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
         }
         Some(b'#') => parse_dispatch(cursor),
         Some(b'\\') => parse_character(cursor),
-        Some(b'}' | b']' | b')') | None => cursor.fail(format!("expected a value, found {}", cursor.describe_next())),
+        Some(b'}' | b']' | b')') | None => cursor.fail_expecting("a value"),
         Some(b'-' | b'0'..=b'9') => match cursor.take_simple_int(is_token_byte) {
             Some(n) => Ok(Value::Int(n)),
             None => parse_atom(cursor),
@@ -89,7 +91,7 @@ pub(super) fn for_each_entry<'t, 's>(
     mut on_entry: impl FnMut(&mut Cursor<'t, 's>, Value) -> Result<(), ParseError>,
 ) -> Result<(), ParseError> {
     if cursor.peek() != Some(b'{') {
-        return cursor.fail(format!("expected a map, found {}", cursor.describe_next()));
+        return cursor.fail_expecting("a map");
     }
     cursor.offset += 1;
     cursor.enter_nested()?;
@@ -126,14 +128,13 @@ fn parse_dispatch(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
         Some(b'#') => {
             cursor.offset += 1;
             take_token(cursor);
-            cursor.charge_memory(cursor.offset - start)?;
-            Ok(Value::Number(cursor.context.intern(&cursor.text[start..cursor.offset])))
+            cursor.number_value(&cursor.text[start..cursor.offset])
         }
         Some(b'"') => parse_value(cursor),
         _ => {
             let tag = take_token(cursor);
             if tag.is_empty() {
-                return cursor.fail(format!("expected a tag after `#`, found {}", cursor.describe_next()));
+                return cursor.fail_expecting("a tag after `#`");
             }
             // Tags can nest without brackets, so they count toward the depth limit.
             cursor.enter_nested()?;
@@ -188,16 +189,13 @@ fn parse_atom(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let error_at_start = |reason| Err(ParseError { offset: start, reason });
     let unsigned_token = token.strip_prefix(['+', '-']).unwrap_or(token);
     match token {
-        "" => cursor.fail(format!("expected a value, found {}", cursor.describe_next())),
+        "" => cursor.fail_expecting("a value"),
         "nil" => Ok(Value::Nil),
         "true" => Ok(Value::Bool(true)),
         "false" => Ok(Value::Bool(false)),
         _ if unsigned_token.starts_with(|first: char| first.is_ascii_digit()) => match parse_number(token) {
             Some(Ok(n)) => Ok(Value::Int(n)),
-            Some(Err(literal)) => {
-                cursor.charge_memory(literal.len())?;
-                Ok(Value::Number(cursor.context.intern(literal)))
-            }
+            Some(Err(literal)) => cursor.number_value(literal),
             None => error_at_start(format!("`{}` is not a valid number", truncate_for_display(token))),
         },
         _ => match token.strip_prefix(':') {
@@ -216,7 +214,6 @@ fn text_value(cursor: &mut Cursor<'_, '_>, text: &str, text_kind: EdnTextKind) -
 /// Parses a number. Returns `Ok` for an integer that fits in an `i64`, `Err` with the text for any other number, and
 /// `None` if the token is not a number.
 fn parse_number(token: &str) -> Option<Result<i64, &str>> {
-    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_integer = |text: &str| is_digits(text.strip_prefix(['+', '-']).unwrap_or(text));
     let integer_part = token.strip_suffix('N').unwrap_or(token);
     if is_integer(integer_part) {
@@ -266,9 +263,6 @@ pub(super) fn write_name(out: &mut impl Write, name: &str) -> io::Result<()> {
     }
 }
 
-/// The names of transaction steps, which Elle expects as keywords.
-const MICRO_OP_NAMES: [&str; 7] = ["append", "r", "w", "read", "write", "send", "poll"];
-
 /// Writes `value` as EDN.
 ///
 /// Text is written as a string, except for field names and transaction step names, which Jepsen's checkers expect as
@@ -284,6 +278,7 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
             out.write_all(b"[")?;
             for (i, item) in items.iter().enumerate() {
                 match item {
+                    // Elle expects the names of transaction steps as keywords.
                     Value::Text(step) if i == 0 && MICRO_OP_NAMES.contains(&&**step) => write_name(out, step)?,
                     item => {
                         out.write_all(if i == 0 { b"" } else { b" " })?;

@@ -1,6 +1,7 @@
 //! The fields of an imported event before they are validated.
 
-use crate::Value;
+use super::columns;
+use crate::{Kind, Value};
 
 /// The recognized fields of a third-party operation.
 #[derive(Clone, Default)]
@@ -24,21 +25,31 @@ pub(super) struct Fields {
 }
 
 impl Fields {
+    /// Returns the name of the operation, or an empty string if it has none.
+    pub(super) fn op_name(&self) -> &str {
+        self.f.as_text().unwrap_or_default()
+    }
+
+    /// Returns the type of the event, under any of its names.
+    pub(super) fn parsed_kind(&self) -> Option<Kind> {
+        self.kind.as_text().and_then(columns::parse_kind)
+    }
+
     /// Returns the field with the given name, or `None` for metadata such as `exception` and `latency`.
     pub(super) fn field_mut(&mut self, name: &str) -> Option<&mut Value> {
-        match name {
-            "type" => Some(&mut self.kind),
-            "process" => Some(&mut self.process),
-            "f" => Some(&mut self.f),
-            "key" => Some(&mut self.key),
-            "node" => Some(&mut self.node),
-            "value" => Some(&mut self.value),
-            "error" => Some(&mut self.error),
-            "time" => Some(&mut self.time),
-            "index" => Some(&mut self.index),
-            "final?" => Some(&mut self.is_final),
-            "rebalance-log" => Some(&mut self.rebalances),
-            _ => None,
-        }
+        Some(match name {
+            "type" => &mut self.kind,
+            "process" => &mut self.process,
+            "f" => &mut self.f,
+            "key" => &mut self.key,
+            "node" => &mut self.node,
+            "value" => &mut self.value,
+            "error" => &mut self.error,
+            "time" => &mut self.time,
+            "index" => &mut self.index,
+            "final?" => &mut self.is_final,
+            "rebalance-log" => &mut self.rebalances,
+            _ => return None,
+        })
     }
 }

@@ -29,7 +29,7 @@ impl Guesses {
     /// Records that the column `name` is read as `column`.
     pub(super) fn record_column(&mut self, column: Column, name: &str) {
         if self.key_column.is_none() && is_guessed_key(column, name) {
-            self.key_column = Some(truncate_for_display(&name.escape_debug().to_string()));
+            self.key_column = Some(truncate_for_display(name.escape_debug()));
         }
     }
 

@@ -48,7 +48,7 @@ impl IgnoredFields {
             .names
             .iter()
             .take(MAX_LISTED_NAMES)
-            .map(|name| format!("`{}`", truncate_for_display(&name.escape_debug().to_string())));
+            .map(|name| format!("`{}`", truncate_for_display(name.escape_debug())));
         let listed_names = listed_names.collect::<Vec<_>>().join(", ");
         let omitted_count = self.names.len().saturating_sub(MAX_LISTED_NAMES);
         let suffix = if omitted_count > 0 { format!(" and {omitted_count} more") } else { String::new() };

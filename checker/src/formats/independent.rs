@@ -39,8 +39,7 @@ pub fn split(mut history: History) -> History {
 /// The `[old new]` argument of a compare-and-set also looks like a tuple, but the reads in such a history have no
 /// argument.
 pub fn is_independent(history: &History) -> bool {
-    let invocations =
-        history.events.iter().filter(|event| event.kind == Kind::Invoke && matches!(event.process, Actor::Process(_)));
+    let invocations = history.client_events().filter(|event| event.kind == Kind::Invoke);
     let mut has_read = false;
     for event in invocations {
         match as_tuple(&event.value).filter(|(key, _)| !key.is_nil() && event.key.is_nil()) {
@@ -60,10 +59,7 @@ pub fn reads_return_tuples(history: &History) -> bool {
             open_invocations.insert(process, &event.value);
             return true;
         }
-        let is_read = |value: &&&Value| matches!(value.as_list(), Some([_, Value::Nil]));
-        let Some([key, _]) =
-            open_invocations.remove(&process).as_ref().filter(is_read).and_then(|value| value.as_list())
-        else {
+        let Some([key, Value::Nil]) = open_invocations.remove(&process).and_then(Value::as_list) else {
             return true;
         };
         event.kind != Kind::Ok

@@ -65,6 +65,11 @@ impl<'r> Input<'r> {
         Ok(input)
     }
 
+    /// Creates an error at the current line.
+    pub(super) fn error(&self, reason: impl Into<String>) -> FormatError {
+        FormatError::new(self.line, reason)
+    }
+
     /// Returns the buffered bytes. Before anything is consumed, these are up to 64 KiB from the start of the input.
     pub(super) fn prefix(&self) -> &[u8] {
         &self.chunk[self.offset..]
@@ -217,7 +222,7 @@ impl<'r> Input<'r> {
                 _ => {}
             }
         }
-        Err(FormatError { line: start_line, reason: "the file ends inside the operation that begins here".to_owned() })
+        Err(FormatError::new(start_line, "the file ends inside the operation that begins here"))
     }
 
     /// Copies bytes up to and including the next byte that is special in any syntax, inside or outside a string. May
@@ -241,14 +246,13 @@ impl<'r> Input<'r> {
                 _ => {}
             }
         }
-        Err(FormatError { line: start_line, reason: "the file ends inside the string that begins here".to_owned() })
+        Err(FormatError::new(start_line, "the file ends inside the string that begins here"))
     }
 }
 
 /// Returns the error for a last line that has no line ending and lacks a part.
 pub(super) fn cut_off_error(line: u64) -> FormatError {
-    let reason = "the last line seems to be cut off; remove it, or add a line ending if it is complete";
-    FormatError { line, reason: reason.to_owned() }
+    FormatError::new(line, "the last line seems to be cut off; remove it, or add a line ending if it is complete")
 }
 
 fn read_error(line: u64, error: &io::Error) -> FormatError {

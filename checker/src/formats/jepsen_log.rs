@@ -48,19 +48,17 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         if input.is_line_unterminated && is_cut_off(&lossy_text) {
             return Err(cut_off_error(line));
         }
-        let operation =
-            parse_log_line(&lossy_text).filter(|parsed_line| !(parsed_line.lacks_logger_name && is_console_log));
+        let is_operation =
+            parse_log_line(&lossy_text).is_some_and(|parsed_line| !(parsed_line.lacks_logger_name && is_console_log));
         is_console_log |= lossy_text.contains("jepsen.");
-        match operation {
-            Some(_) => {
-                let text = decode_utf8(&record, line)?;
-                let parts = parse_log_line(text).expect("valid text is unchanged");
-                let fields = parse_fields(&parts, &mut pending_arguments, context)
-                    .map_err(|parse_error| to_format_error(parse_error, "", line))?;
-                importer.push(fields, line, context).map_err(|reason| FormatError { line, reason })?;
-            }
-            None if lossy_text.trim().is_empty() => {}
-            None => ignored_line_count += 1,
+        if is_operation {
+            let text = decode_utf8(&record, line)?;
+            let parts = parse_log_line(text).expect("valid text is unchanged");
+            let fields = parse_fields(&parts, &mut pending_arguments, context)
+                .map_err(|parse_error| to_format_error(parse_error, "", line))?;
+            importer.push(fields, line, context).map_err(|reason| FormatError { line, reason })?;
+        } else if !lossy_text.trim().is_empty() {
+            ignored_line_count += 1;
         }
     }
     if ignored_line_count > 0 {

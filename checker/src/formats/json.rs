@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::columns::{Column, OutcomeColumn, parse_column, parse_kind};
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::input::{Input, Syntax, cut_off_error};
-use super::json_scan::{HISTORY_FIELD_NAMES, error_at_current_line, find_array};
+use super::json_scan::{HISTORY_FIELD_NAMES, find_array};
 use super::json_value::{expect_end, for_each_member, parse_value};
 use super::rows::Row;
 use super::third_party::Importer;
@@ -30,10 +30,10 @@ pub(super) fn read_array(input: &mut Input<'_>, context: &mut ReadContext) -> Re
             return importer.finish(context);
         }
         None => return importer.finish(context),
-        Some(_) => return error_at_current_line(input, "expected the `[` that opens the history"),
+        Some(_) => return Err(input.error("expected the `[` that opens the history")),
     }
     if input.next_token(Syntax::Json)?.is_some() {
-        return error_at_current_line(input, "unexpected text after the closing `]` of the history");
+        return Err(input.error("unexpected text after the closing `]` of the history"));
     }
     importer.finish(context)
 }
@@ -50,18 +50,18 @@ fn read_operations(
         let line = input.line;
         match token {
             Some(b'{') => input.read_form(b'{', Syntax::Json, &mut object_bytes)?,
-            Some(_) => return error_at_current_line(input, "expected an object for an operation"),
-            None => return error_at_current_line(input, "the file ends before the closing `]`"),
+            Some(_) => return Err(input.error("expected an object for an operation")),
+            None => return Err(input.error("the file ends before the closing `]`")),
         }
         import_operation(&object_bytes, line, context, importer)?;
         token = input.next_token(Syntax::Json)?;
         if token == Some(b',') {
             token = input.next_token(Syntax::Json)?;
             if token == Some(b']') {
-                return error_at_current_line(input, "expected an object for an operation after the `,`");
+                return Err(input.error("expected an object for an operation after the `,`"));
             }
         } else if token == Some(b'{') {
-            return error_at_current_line(input, "expected `,` or `]` after an operation");
+            return Err(input.error("expected `,` or `]` after an operation"));
         }
     }
     Ok(())
@@ -144,7 +144,7 @@ pub(super) fn read_lines(input: &mut Input<'_>, context: &mut ReadContext) -> Re
                 }
                 if !logfmt::is_operation_line(text) {
                     if token == b'[' {
-                        return error_at_current_line(input, "expected an object for an operation");
+                        return Err(input.error("expected an object for an operation"));
                     }
                     ignored_line_count += 1;
                     continue;
@@ -158,7 +158,7 @@ pub(super) fn read_lines(input: &mut Input<'_>, context: &mut ReadContext) -> Re
                 input.next_line(&mut object_bytes)?;
                 continue;
             }
-            _ => return error_at_current_line(input, "expected an object for an operation"),
+            _ => return Err(input.error("expected an object for an operation")),
         }
         import_operation(&object_bytes, line, context, &mut importer)?;
     }

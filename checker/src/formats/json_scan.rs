@@ -43,10 +43,10 @@ pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Resul
         match input.next_token(Syntax::Json)? {
             Some(b'"') => take_string(input, &mut name)?,
             Some(b',') => continue,
-            _ => return error_at_current_line(input, "expected an object with a `history` array of operations"),
+            _ => return Err(input.error("expected an object with a `history` array of operations")),
         }
         if input.next_token(Syntax::Json)? != Some(b':') {
-            return error_at_current_line(input, "expected `:`");
+            return Err(input.error("expected `:`"));
         }
         let first_byte = input.next_token(Syntax::Json)?;
         let matched_name = names.iter().copied().find(|candidate| candidate.as_bytes() == name.to_ascii_lowercase());
@@ -67,7 +67,7 @@ fn take_string(input: &mut Input<'_>, text: &mut Vec<u8>) -> Result<(), FormatEr
             Some(b'\\') => drop(input.next_token(Syntax::Json)?),
             Some(byte) if text.len() < 64 => text.push(byte),
             Some(_) => {}
-            None => return error_at_current_line(input, "the file ends inside a string"),
+            None => return Err(input.error("the file ends inside a string")),
         }
     }
 }
@@ -83,15 +83,10 @@ fn skip_value(input: &mut Input<'_>, first_byte: Option<u8>, scratch: &mut Vec<u
             Some(b'}' | b']') if depth > 0 => depth -= 1,
             Some(b',') if depth == 0 => return Ok(()),
             Some(b'}') | None => {
-                return error_at_current_line(input, "the object has no `history` array of operations");
+                return Err(input.error("the object has no `history` array of operations"));
             }
             Some(_) => {}
         }
         token = input.next_token(Syntax::Json)?;
     }
-}
-
-/// Returns an error at the current line.
-pub(super) fn error_at_current_line<T>(input: &Input<'_>, reason: &str) -> Result<T, FormatError> {
-    Err(FormatError { line: input.line, reason: reason.to_owned() })
 }

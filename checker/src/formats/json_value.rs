@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use std::io::{self, Write};
 
 use super::cursor::{Cursor, ParseError};
+use super::decimal::is_digits;
 use crate::Value;
 use crate::excerpt::truncate_for_display;
 
@@ -46,11 +47,7 @@ pub(super) fn parse_single_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, P
 
 /// Fails if any input remains.
 pub(super) fn expect_end(cursor: &Cursor<'_, '_>) -> Result<(), ParseError> {
-    if cursor.peek().is_none() {
-        Ok(())
-    } else {
-        cursor.fail(format!("expected the end of the value, found {}", cursor.describe_next()))
-    }
+    if cursor.peek().is_none() { Ok(()) } else { cursor.fail_expecting("the end of the value") }
 }
 
 fn parse_literal(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
@@ -79,7 +76,7 @@ fn parse_literal(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
             return Ok(number.and_then(|text| text.parse().ok()).map_or(argument, Value::Int));
         }
     }
-    cursor.fail(format!("expected a JSON value, found {}", cursor.describe_next()))
+    cursor.fail_expecting("a JSON value")
 }
 
 fn parse_array(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
@@ -106,10 +103,13 @@ fn parse_object(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     {
         return Ok(value);
     }
-    if cursor.decode_escapes && entries.len() == 1 {
-        match entries[0].0.as_text() {
-            Some(MAP_ESCAPE_KEY) => return decode_escaped_map(cursor, &entries[0].1),
-            Some(NUMBER_ESCAPE_KEY) => return decode_escaped_number(cursor, &entries[0].1),
+    if cursor.decode_escapes
+        && let [(name, value)] = &entries[..]
+    {
+        match (name.as_text(), value) {
+            (Some(MAP_ESCAPE_KEY), pairs) => return decode_escaped_map(cursor, pairs),
+            (Some(NUMBER_ESCAPE_KEY), Value::Text(number)) => return Ok(Value::Number(number.clone())),
+            (Some(NUMBER_ESCAPE_KEY), _) => return cursor.fail("`$number` needs a string"),
             _ => {}
         }
     }
@@ -122,7 +122,7 @@ fn unwrap_extended_json(name: &Value, value: &Value) -> Option<Value> {
         "date" | "oid" | "uuid" => Some(value.clone()),
         "numberLong" | "numberInt" => value.as_text()?.parse().ok().map(Value::Int),
         "numberDouble" | "numberDecimal" => {
-            let number = value.as_text().filter(|text| json_number_is_integer(text).is_some())?;
+            let number = value.as_text().filter(|text| is_json_number(text))?;
             Some(number.parse().map_or_else(|_| Value::Number(number.into()), Value::Int))
         }
         _ => None,
@@ -144,26 +144,19 @@ fn decode_escaped_map(cursor: &mut Cursor<'_, '_>, pairs: &Value) -> Result<Valu
     }
 }
 
-fn decode_escaped_number(cursor: &Cursor<'_, '_>, number: &Value) -> Result<Value, ParseError> {
-    match number {
-        Value::Text(number) => Ok(Value::Number(number.clone())),
-        _ => cursor.fail("`$number` needs a string"),
-    }
-}
-
 /// Parses an object. Calls `on_member` with each field name, and `on_member` must consume the corresponding value.
 pub(super) fn for_each_member<'t, 's>(
     cursor: &mut Cursor<'t, 's>,
     mut on_member: impl FnMut(&mut Cursor<'t, 's>, &str) -> Result<(), ParseError>,
 ) -> Result<(), ParseError> {
     if cursor.peek() != Some(b'{') {
-        return cursor.fail(format!("expected `{{`, found {}", cursor.describe_next()));
+        return cursor.fail_expecting("`{`");
     }
     parse_sequence(cursor, b'}', |cursor| {
         let name = parse_string(cursor)?;
         skip_whitespace(cursor);
         if cursor.peek() != Some(b':') {
-            return cursor.fail(format!("expected `:`, found {}", cursor.describe_next()));
+            return cursor.fail_expecting("`:`");
         }
         cursor.offset += 1;
         on_member(cursor, &name)
@@ -186,13 +179,7 @@ fn parse_sequence<'t, 's>(
             match cursor.peek() {
                 Some(b',') => cursor.offset += 1,
                 Some(byte) if byte == closing_bracket => break,
-                _ => {
-                    return cursor.fail(format!(
-                        "expected `,` or `{}`, found {}",
-                        char::from(closing_bracket),
-                        cursor.describe_next()
-                    ));
-                }
+                _ => return cursor.fail_expecting(&format!("`,` or `{}`", char::from(closing_bracket))),
             }
         }
     }
@@ -202,56 +189,43 @@ fn parse_sequence<'t, 's>(
 }
 
 fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
-    if let Some(n) = cursor.take_simple_int(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E')) {
+    let is_number_byte = |byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E');
+    if let Some(n) = cursor.take_simple_int(is_number_byte) {
         return Ok(Value::Int(n));
     }
     let start = cursor.offset;
-    let token = cursor.take_while(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E'));
-    let Some(is_integer) = json_number_is_integer(token) else {
+    let token = cursor.take_while(is_number_byte);
+    if !is_json_number(token) {
         return Err(ParseError {
             offset: start,
             reason: format!("`{}` is not a valid JSON number", truncate_for_display(token)),
         });
-    };
-    // Many third-party writers have only one number type, so `1` and `1.0` are the same value.
-    let (number_text, is_integer) = match token.split_once('.') {
-        Some((number_text, fraction)) if !cursor.decode_escapes && fraction.bytes().all(|digit| digit == b'0') => {
-            (number_text, true)
-        }
-        _ => (token, is_integer),
-    };
-    match number_text.parse() {
-        Ok(n) if is_integer => Ok(Value::Int(n)),
-        _ => {
-            cursor.charge_memory(token.len())?;
-            Ok(Value::Number(cursor.context.intern(token)))
-        }
     }
+    // Many third-party writers have only one number type, so `1` and `1.0` are the same value.
+    let number_text = match token.split_once('.') {
+        Some((number_text, fraction)) if !cursor.decode_escapes && fraction.bytes().all(|digit| digit == b'0') => {
+            number_text
+        }
+        _ => token,
+    };
+    number_text.parse().map(Value::Int).or_else(|_| cursor.number_value(token))
 }
 
-/// Returns `None` if `token` is not a JSON number. Otherwise, returns whether it is an integer.
-fn json_number_is_integer(token: &str) -> Option<bool> {
-    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let (mantissa, exponent) = match token.split_once(['e', 'E']) {
-        Some((mantissa, exponent)) => (mantissa, Some(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))),
-        None => (token, None),
-    };
-    let (integer_part, fraction) = match mantissa.split_once('.') {
-        Some((integer_part, fraction)) => (integer_part, Some(fraction)),
-        None => (mantissa, None),
-    };
+/// Returns whether `token` is a number in JSON's grammar.
+fn is_json_number(token: &str) -> bool {
+    let (mantissa, exponent) = token.split_once(['e', 'E']).unwrap_or((token, "0"));
+    let (integer_part, fraction) = mantissa.split_once('.').unwrap_or((mantissa, "0"));
     let integer_part = integer_part.strip_prefix('-').unwrap_or(integer_part);
-    let is_valid = is_digits(integer_part)
+    is_digits(integer_part)
         && (integer_part == "0" || !integer_part.starts_with('0'))
-        && fraction.is_none_or(is_digits)
-        && exponent.is_none_or(is_digits);
-    is_valid.then_some(fraction.is_none() && exponent.is_none())
+        && is_digits(fraction)
+        && is_digits(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))
 }
 
 /// Parses the string at the cursor.
 fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
     if cursor.peek() != Some(b'"') {
-        return cursor.fail(format!("expected `\"`, found {}", cursor.describe_next()));
+        return cursor.fail_expecting("`\"`");
     }
     parse_quoted(cursor, |byte| byte < 0x20, b'/')
 }
@@ -309,20 +283,14 @@ fn parse_escape(cursor: &mut Cursor<'_, '_>, extra_escape: u8) -> Result<char, P
 /// Parses the four hexadecimal digits of a `\u` escape. A surrogate pair is combined into one character.
 fn parse_unicode_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
     let first_code_unit = parse_hex4(cursor)?;
-    let mut code_point = u32::from(first_code_unit);
+    let mut second_code_unit = None;
     if (0xd800..0xdc00).contains(&first_code_unit) && cursor.rest().starts_with(b"\\u") {
         cursor.offset += 2;
-        let low_surrogate = u32::from(parse_hex4(cursor)?);
-        // Without a valid low surrogate, `code_point` remains a lone surrogate, which is rejected below.
-        code_point = if (0xdc00..0xe000).contains(&low_surrogate) {
-            0x1_0000 + ((code_point - 0xd800) << 10) + (low_surrogate - 0xdc00)
-        } else {
-            code_point
-        };
+        second_code_unit = Some(parse_hex4(cursor)?);
     }
-    match char::from_u32(code_point) {
-        Some(character) => Ok(character),
-        None => cursor.fail("unpaired surrogate"),
+    match char::decode_utf16([first_code_unit].into_iter().chain(second_code_unit)).next() {
+        Some(Ok(character)) => Ok(character),
+        _ => cursor.fail("unpaired surrogate"),
     }
 }
 
@@ -380,10 +348,7 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
 
 fn write_number(out: &mut impl Write, number: &str) -> io::Result<()> {
     // An integer that fits in an `i64` must be escaped, or it would be parsed back as `Value::Int`.
-    let round_trips = match json_number_is_integer(number) {
-        Some(is_integer) => !is_integer || number.parse::<i64>().is_err(),
-        None => false,
-    };
+    let round_trips = is_json_number(number) && number.parse::<i64>().is_err();
     if round_trips {
         return out.write_all(number.as_bytes());
     }

@@ -177,6 +177,10 @@ pub struct FormatError {
 }
 
 impl FormatError {
+    fn new(line: u64, reason: impl Into<String>) -> FormatError {
+        FormatError { line, reason: reason.into() }
+    }
+
     /// Returns the Python script at the end of the message, if the file is in a known format that a script can convert.
     ///
     /// The script is part of this crate and quotes nothing from the file, so its line breaks are safe to print.
@@ -272,12 +276,8 @@ pub fn read_with_decompression_limits(
     if let Some(message) = other_files::describe_non_history(prefix) {
         return Err(FormatError { line: 1, reason: message });
     }
-    let format = match format_override {
-        Some(format) => format,
-        None => {
-            detect(prefix).ok_or_else(|| FormatError { line: 1, reason: detect::unknown_format_message(prefix) })?
-        }
-    };
+    let format = format_override.or_else(|| detect(prefix));
+    let format = format.ok_or_else(|| FormatError::new(1, detect::unknown_format_message(prefix)))?;
     let mut context = ReadContext::new(limits);
     let (mut history, mut warnings) = match format {
         Format::Jsonl => jsonl::read(&mut input, &mut context),
@@ -289,8 +289,12 @@ pub fn read_with_decompression_limits(
         Format::Plume => plume::read(&mut input, &mut context),
         Format::AwditTest => awdit::read(&mut input, &mut context),
     }
-    .map_err(|error| {
-        if format_override.is_none() && context.has_rejected_field { add_ndjson_hint(error) } else { error }
+    .map_err(|mut error| {
+        // A hand-written file may have fields that the strict native format rejects.
+        if format_override.is_none() && context.has_rejected_field {
+            error.reason.push_str("; to allow other fields and time formats, read the file as `ndjson`");
+        }
+        error
     })?;
     let mut is_native = context.is_native;
     if is_native {
@@ -326,13 +330,6 @@ fn first_final_index(history: &History, final_positions: &BTreeSet<usize>) -> Op
         final_positions.contains(&position).then(|| *invocation_indices.get(&event.process).unwrap_or(&event.index))
     });
     final_indices.min()
-}
-
-/// Adds a hint about the lenient `ndjson` reader, because a hand-written file may have fields that the strict native
-/// format rejects.
-fn add_ndjson_hint(mut error: FormatError) -> FormatError {
-    error.reason.push_str("; to allow other fields and time formats, read the file as `ndjson`");
-    error
 }
 
 /// Writes `history` in the given format. Returns an error of kind `Unsupported` if the format is read-only.

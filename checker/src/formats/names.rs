@@ -23,7 +23,7 @@ pub(super) fn respell(name: &str) -> Option<Cow<'_, str>> {
 /// Normalizes the name of a client's operation, and the names of its steps if it is a transaction. A name that no
 /// model knows is kept, because a custom checker may expect that spelling.
 pub(super) fn normalize_event(event: &mut Event) {
-    if event.client_process().is_none() {
+    if !event.is_client() {
         return;
     }
     if let Some(name) = respell(&event.f).filter(|name| is_known_operation(name)) {

@@ -1,12 +1,12 @@
 //! The event fields shared by the two native formats, JSONL and CSV, with strict type checks.
 
-use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::cursor::ReadContext;
 use super::third_party::checked_duration;
 use super::times;
+use crate::excerpt::truncate_for_display;
 use crate::{Actor, Event, Kind, Value};
 
 /// The names of an event's fields, in CSV column order.
@@ -80,7 +80,7 @@ impl Fields {
             "key" => self.key = value,
             "value" => self.value = value,
             "error" => self.error = optional_text(name, value)?,
-            _ => return Err(format!("unknown field `{}`", crate::excerpt::truncate_for_display(name))),
+            _ => return Err(format!("unknown field `{}`", truncate_for_display(name))),
         }
         Ok(())
     }
@@ -104,8 +104,7 @@ impl Fields {
 }
 
 fn type_error(field: &str, expected: &str, actual: &Value) -> String {
-    let actual = actual.to_string();
-    format!("`{field}` must be {expected}, found {}", crate::excerpt::truncate_for_display(&actual))
+    format!("`{field}` must be {expected}, found {}", truncate_for_display(actual))
 }
 
 fn optional_text(field: &str, value: Value) -> Result<Option<Arc<str>>, String> {

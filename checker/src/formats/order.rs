@@ -27,38 +27,40 @@ impl LineMap {
 
     /// Returns the line number of the event at `position`.
     pub(super) fn line_of(&self, position: usize) -> u64 {
-        let discontinuity_index =
-            self.discontinuities.partition_point(|(jump_position, _)| *jump_position <= position).checked_sub(1);
-        let (jump_position, line) =
-            discontinuity_index.map_or((0, 1), |discontinuity_index| self.discontinuities[discontinuity_index]);
-        line + u64::try_from(position - jump_position).unwrap_or(0)
+        let jump_count = self.discontinuities.partition_point(|(jump_position, _)| *jump_position <= position);
+        let (jump_position, line) = self.discontinuities[..jump_count].last().unwrap_or(&(0, 1));
+        line + (position - jump_position) as u64
     }
 }
 
-/// A conflict between the timestamps and the file order, with the position of the event that shows it.
+/// A conflict between the timestamps and the file order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OrderConflict {
     /// The file is a concatenation of logs that different processes wrote at the same time.
-    Concatenated(usize),
+    Concatenated,
     /// The file looks like a concatenation, but the overlap is so small that the file order may be correct.
-    PossiblyConcatenated(usize),
+    PossiblyConcatenated,
     /// The file order contradicts the timestamps, but there is no boundary between logs. The file may use several
     /// clocks or be sorted by another field.
-    Unordered(usize),
+    Unordered,
 }
 
-/// Compares the order of `events` with their timestamps. Returns `None` if a single observer could have written the
-/// events in this order.
-pub(super) fn find_order_conflict(events: &[Event], timestamp_of: impl Fn(&Event) -> u128) -> Option<OrderConflict> {
+/// Compares the order of `events` with their timestamps. Returns the conflict and the position of the event that shows
+/// it, or `None` if a single observer could have written the events in this order.
+pub(super) fn find_order_conflict(
+    events: &[Event],
+    timestamp_of: impl Fn(&Event) -> u128,
+) -> Option<(OrderConflict, usize)> {
     let goes_backward = |position: &usize| timestamp_of(&events[*position]) < timestamp_of(&events[position - 1]);
     (1..events.len()).find(goes_backward)?;
     let log_boundary = log_boundaries(events).into_iter().find(goes_backward);
-    match (log_boundary, find_reversed_operation(events, &timestamp_of)) {
-        (Some(position), Some(_)) => Some(OrderConflict::Concatenated(position)),
-        (Some(position), None) => Some(OrderConflict::PossiblyConcatenated(position)),
-        (None, Some(position)) => Some(OrderConflict::Unordered(position)),
-        (None, None) => None,
-    }
+    let reversed_operation = find_reversed_operation(events, &timestamp_of);
+    let conflict = match (log_boundary, reversed_operation) {
+        (None, _) => OrderConflict::Unordered,
+        (_, None) => OrderConflict::PossiblyConcatenated,
+        _ => OrderConflict::Concatenated,
+    };
+    Some((conflict, log_boundary.or(reversed_operation)?))
 }
 
 /// Finds the first operation that is invoked after another operation's completion in the file, but has an earlier end

@@ -25,10 +25,10 @@ use super::third_party::MAX_RUN_DURATION;
 use super::times::UNIX_SECONDS;
 use super::unpack::DecompressionLimits;
 use super::{Format, Limits, detect};
+use crate::history::OpenOperations;
 use crate::history::compact::{CompactHistory, EncodedEvent, NIL};
 use crate::{Actor, Event, Kind};
 pub use appends::{read_plain_appends, read_plain_appends_to};
-use pairs::OperationPairer;
 use scanner::{Field, NameToken, NextItem, ScanCache, Scanner};
 pub use sessions::read_plain_sessions;
 
@@ -212,7 +212,7 @@ impl OrderTracker {
 #[derive(Default)]
 struct Reader {
     history: CompactHistory,
-    pairer: OperationPairer,
+    open_operations: OpenOperations,
     /// The cached interned IDs of `read`, `write`, `cas` and `add`, in that order.
     common_name_ids: [Option<u32>; 4],
     order_tracker: OrderTracker,
@@ -264,21 +264,12 @@ impl Reader {
         if format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return None;
         }
-        let f = self.intern_name(f);
+        let op_name_id = self.intern_name(f);
         let cells = &mut self.history.cells;
-        let [node, error] = [fields.node, fields.error].map(|text| text.map(|text| cells.intern_text(text)));
-        let mut event = EncodedEvent {
-            index,
-            time_ns: fields.time,
-            process,
-            node_id: node,
-            kind,
-            op_name_id: f,
-            key,
-            value,
-            error_id: error,
-        };
-        self.pairer.record_event(&mut event, &mut self.history)?;
+        let [node_id, error_id] = [fields.node, fields.error].map(|text| text.map(|text| cells.intern_text(text)));
+        let mut event =
+            EncodedEvent { index, time_ns: fields.time, process, node_id, kind, op_name_id, key, value, error_id };
+        pairs::record_event(&mut self.open_operations, &mut event, &mut self.history)?;
         self.history.push_encoded(event);
         Some(())
     }

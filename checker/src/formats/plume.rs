@@ -6,10 +6,10 @@
 
 use std::collections::BTreeMap;
 
+use super::ReadResult;
 use super::cursor::ReadContext;
 use super::input::Input;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, assume_initial_zero, build_history, parse_token};
-use super::{FormatError, ReadResult};
 use crate::excerpt::truncate_for_display;
 
 pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
@@ -48,7 +48,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         ));
     }
     warnings.extend(assume_initial_zero(&mut sessions));
-    let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
+    let history = build_history(sessions, context).map_err(|reason| input.error(reason))?;
     Ok((history, warnings))
 }
 

@@ -90,7 +90,7 @@ impl Record {
             self.text.push(unescape(byte, input, separator)?);
             input.check_length(self.text.len(), line)?;
         }
-        Err(FormatError { line, reason: "the file ends inside the quoted cell that begins here".to_owned() })
+        Err(FormatError::new(line, "the file ends inside the quoted cell that begins here"))
     }
 }
 

@@ -37,7 +37,7 @@ pub(super) fn parse_outcome(result: &Value) -> Option<ReportedOutcome> {
 impl ResultWords {
     /// Records the argument of an update. A compare-and-set writes the last item of its argument.
     pub(super) fn record_write(&mut self, key: &Value, argument: &Value) {
-        let value = argument.as_list().and_then(<[Value]>::last).unwrap_or(argument);
+        let value = argument.last_or_self();
         if parse_outcome(value).is_some() {
             self.written_keys.entry(value.clone()).or_default().insert(key.clone());
         }
@@ -84,7 +84,7 @@ impl ResultWords {
 
 impl AmbiguousRead {
     fn warning(&self, meaning: &str) -> String {
-        let word = truncate_for_display(&self.word.to_string());
+        let word = truncate_for_display(&self.word);
         format!("assuming that {word} on line {} {meaning}; to choose, record what reads return in `value`", self.line)
     }
 }

@@ -11,7 +11,8 @@ use super::responses::{self, ResponseKind};
 use super::result_words::{self, ResultWords};
 use super::steps::StepRow;
 use super::third_party::Importer;
-use super::{names, write_results};
+use super::write_results::{is_conditional_write, is_delete};
+use super::{names, native, write_results};
 use crate::excerpt::{describe_value, truncate_for_display};
 use crate::judge::inference::is_counter_update;
 use crate::{Kind, Value};
@@ -100,11 +101,11 @@ impl Row {
                 *value = write_results::convert_integers(value, true);
             }
         }
-        let is_step = !self.txn.is_nil() && self.fields.f.as_text() != Some("txn");
-        if is_step && self.fields.kind.as_text().and_then(columns::parse_kind) == Some(Kind::Invoke) {
+        let is_step = !self.txn.is_nil() && self.fields.op_name() != "txn";
+        if is_step && self.fields.parsed_kind() == Some(Kind::Invoke) {
             importer.transactions.begin_single_step_txn((self.fields.process.clone(), self.txn.clone()))?;
         }
-        let is_event = self.start.is_nil() && self.fields.kind.as_text().and_then(columns::parse_kind).is_some();
+        let is_event = self.start.is_nil() && self.fields.parsed_kind().is_some();
         if is_step && is_event {
             context.ignored_fields.record(columns::canonical_name(Column::Txn));
         }
@@ -156,7 +157,7 @@ impl Row {
     }
 
     fn is_read_or_read_step(&self) -> bool {
-        self.is_read() || self.fields.f.as_text() == Some("r")
+        self.is_read() || self.fields.op_name() == "r"
     }
 
     /// Fills in a missing start or end time from the other time and the duration.
@@ -166,7 +167,7 @@ impl Row {
             return Ok(());
         }
         // Single events and transaction steps only need an order, so they need no start or end time.
-        let is_event = self.fields.kind.as_text().and_then(columns::parse_kind).is_some() || !self.txn.is_nil();
+        let is_event = self.fields.parsed_kind().is_some() || !self.txn.is_nil();
         let has_start = match (self.start.is_nil(), self.end.is_nil()) {
             (true, true) if !is_event => {
                 return Err(if self.fields.time.is_nil() {
@@ -195,11 +196,10 @@ impl Row {
 
     /// Flattens a nested request object, as found in Porcupine's operations. Returns whether there was such an object.
     fn flatten_request(&mut self, context: &mut ReadContext) -> Result<bool, String> {
-        let Value::Map(request) = &self.fields.value else { return Ok(false) };
+        let Value::Map(request) = self.fields.value.clone() else { return Ok(false) };
         if !self.fields.f.is_nil() {
             return Ok(false);
         }
-        let request = std::sync::Arc::clone(request);
         self.fields.value = Value::Nil;
         for (name, member) in request.iter().filter(|(_, member)| !member.is_nil()) {
             let name = name.as_text().unwrap_or_default();
@@ -218,8 +218,7 @@ impl Row {
 
     /// Flattens the response to a nested request.
     fn flatten_response(&mut self, importer: &mut Importer, context: &mut ReadContext) {
-        let Value::Map(response) = &self.result else { return };
-        let response = std::sync::Arc::clone(response);
+        let Value::Map(response) = self.result.clone() else { return };
         self.result = Value::Nil;
         for (name, member) in response.iter().filter(|(_, member)| !member.is_nil()) {
             let name = name.as_text().unwrap_or_default();
@@ -231,10 +230,10 @@ impl Row {
         }
 
         // One Go struct holds the responses to all operations, so a field that does not apply has its zero value.
-        let f = self.fields.f.as_text().unwrap_or_default();
+        let f = self.fields.op_name();
         let is_result = self.is_read()
             || is_counter_update(f) && self.result.as_int().is_some()
-            || write_results::is_conditional_write(f) && response.len() == 1;
+            || is_conditional_write(f) && response.len() == 1;
         if !is_result {
             importer.guesses.record_dropped_result(f, &self.fields.value, &self.result);
             self.result = Value::Nil;
@@ -242,19 +241,19 @@ impl Row {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        self.fields.f.as_text().is_some_and(|f| READ_OPS.contains(&f))
+        READ_OPS.contains(&self.fields.op_name())
     }
 
     /// Returns whether the `result` column holds an error message.
     fn has_error_result(&self) -> bool {
-        let f = self.fields.f.as_text().unwrap_or_default();
+        let f = self.fields.op_name();
         // For these operations, `false` and "not found" describe the state of the object.
         let reports_state = match self.result {
             Value::Bool(_) => !write_results::is_unconditional_write(f),
-            _ => write_results::is_delete(f) && responses::key_existed(&self.result).is_some(),
+            _ => is_delete(f) && responses::key_existed(&self.result).is_some(),
         };
-        let is_write = (write_results::is_write(f) || write_results::is_delete(f) || !self.txn.is_nil())
-            && !self.is_read_or_read_step();
+        let is_write =
+            (write_results::is_write(f) || is_delete(f) || !self.txn.is_nil()) && !self.is_read_or_read_step();
         self.result != self.fields.value
             && (responses::is_error_message(&self.result)
                 || is_write && !reports_state && responses::classify(&self.result) == ResponseKind::Error)
@@ -268,9 +267,10 @@ impl Row {
         line: u64,
         context: &mut ReadContext,
     ) -> Result<Option<ReportedOutcome>, String> {
-        let stated_kinds = self.stated_kinds();
+        // These are the outcomes that the `type` and `result` cells state with the words `ok`, `fail` and `info`.
+        let stated_kinds = [&self.fields.kind, &self.result].map(|cell| cell.as_text().and_then(native::parse_kind));
         let is_read = self.is_read();
-        let f = self.fields.f.as_text().unwrap_or_default();
+        let f = self.fields.op_name();
         // In an event, a result that equals the amount looks like no result.
         if is_counter_update(f) && self.result.as_int().is_some() && self.result == self.fields.value {
             importer.guesses.record_unchecked_result(f);
@@ -302,7 +302,7 @@ impl Row {
             (self.fields.value, self.result) = (Value::Nil, Value::Nil);
         }
         let type_outcome = ReportedOutcome::from_value(&self.fields.kind, is_read);
-        let is_kind = self.fields.kind.as_text().and_then(columns::parse_kind).is_some();
+        let is_kind = self.fields.parsed_kind().is_some();
         if type_outcome.is_none() && !self.fields.kind.is_nil() && !is_kind {
             return Err(format!(
                 "the outcome of an operation must be ok, fail or info, found {}",
@@ -320,13 +320,8 @@ impl Row {
         Ok(outcome)
     }
 
-    /// Returns the outcomes that the `type` and `result` cells state with the words `ok`, `fail` and `info`.
-    fn stated_kinds(&self) -> [Option<Kind>; 2] {
-        [&self.fields.kind, &self.result].map(|cell| cell.as_text().and_then(super::native::parse_kind))
-    }
-
     fn import_event(mut self, line: u64, importer: &mut Importer, context: &mut ReadContext) -> Result<(), String> {
-        let kind = self.fields.kind.as_text().and_then(columns::parse_kind);
+        let kind = self.fields.parsed_kind();
         if self.fields.kind.is_nil() {
             let f =
                 self.fields.f.as_text().map_or_else(|| "it".to_owned(), |f| format!("`{}`", truncate_for_display(f)));
@@ -340,12 +335,9 @@ impl Row {
         }
         if let Some(kind) = kind.filter(|kind| *kind != Kind::Invoke) {
             let completion_kind = self.take_outcome(importer, line, context)?.map_or(kind, ReportedOutcome::kind);
-            self.fields.kind = Value::from(super::native::kind_name(completion_kind));
-            let f = self.fields.f.as_text().unwrap_or_default();
-            let has_checked_result = is_read
-                || write_results::is_delete(f)
-                || write_results::is_conditional_write(f)
-                || is_counter_update(f);
+            self.fields.kind = Value::from(native::kind_name(completion_kind));
+            let f = self.fields.op_name();
+            let has_checked_result = is_read || is_delete(f) || is_conditional_write(f) || is_counter_update(f);
             if !self.result.is_nil() && (has_checked_result || self.fields.value.is_nil()) {
                 self.fields.value = self.result;
             } else {
@@ -368,10 +360,9 @@ impl Row {
         let default_kind = if self.fields.error.is_nil() && is_completed { Kind::Ok } else { Kind::Info };
         let kind = outcome.map_or(default_kind, ReportedOutcome::kind);
         let fields = self.fields;
-        let mut kind_to_value = |kind: Kind| Value::Text(context.intern(super::native::kind_name(kind)));
+        let mut kind_to_value = |kind: Kind| Value::Text(context.intern(native::kind_name(kind)));
         // These operations can return a number that equals their argument, so a missing result must stay missing.
-        let returns_number =
-            fields.f.as_text().is_some_and(|f| is_counter_update(f) || matches!(f, "claim" | "create"));
+        let returns_number = is_counter_update(fields.op_name()) || matches!(fields.op_name(), "claim" | "create");
         let (argument, response) = match (is_read, !result.is_nil()) {
             (true, true) => (Value::Nil, result),
             (true, false) => (Value::Nil, fields.value),

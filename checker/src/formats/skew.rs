@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::{Actor, Event, Kind, Value};
+use crate::excerpt::truncate_for_display;
+use crate::{Event, Kind, Value};
 
 /// Returns a warning if the timestamps cannot all come from one clock. Values that are written more than once are
 /// ignored.
@@ -19,8 +20,7 @@ pub(super) fn clock_skew_warning(events: &[Event]) -> Option<String> {
         let skew = write.time.checked_sub(read.time).filter(|skew| !skew.is_zero())?;
         (write.process != read.process).then_some((skew, write))
     };
-    let completions =
-        events.iter().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)));
+    let completions = events.iter().filter(|event| event.kind == Kind::Ok && event.is_client());
     let (skew, write, read) = completions
         .filter_map(|read| find_skew(&read).map(|(skew, write)| (skew, write, read)))
         .max_by_key(|candidate| candidate.0)?;
@@ -29,7 +29,7 @@ pub(super) fn clock_skew_warning(events: &[Event]) -> Option<String> {
     Some(format!(
         "{} was read {} before its write started. The reader's clock{} is at least that far behind the \
          writer's clock{}, so other operations may be in the wrong order too",
-        crate::excerpt::truncate_for_display(&read.value.to_string()),
+        truncate_for_display(&read.value),
         format_skew(skew),
         node_suffix(read),
         node_suffix(write),

@@ -28,7 +28,7 @@ struct Transaction {
     /// Whether any row is marked as final.
     is_final: bool,
     /// The invocation and completion form of each step.
-    steps: Vec<[Value; 2]>,
+    steps: Vec<(Value, Value)>,
 }
 
 /// The transactions of a file, in order of their first rows.
@@ -100,8 +100,7 @@ impl TransactionTable {
         context: &mut ReadContext,
     ) -> Result<(), String> {
         let StepRow { fields, start, end, result, outcome, line } = row;
-        let op_name = fields.f.as_text().unwrap_or_default();
-        let step_kind = parse_step_kind(op_name).ok_or_else(|| {
+        let step_kind = parse_step_kind(fields.op_name()).ok_or_else(|| {
             format!("a transaction step must be a read, write or append, found {}", describe_value(&fields.f))
         })?;
         let (start_ns, end_ns) = (timestamp_parser.parse_nanos(&start), timestamp_parser.parse_nanos(&end));
@@ -128,16 +127,15 @@ impl TransactionTable {
         transaction.is_last_step_open = start_ns.is_some() && end_ns.is_none();
         transaction.is_final |= parse_bool(&fields.is_final) == Some(true);
         let mut outcome = outcome.or_else(|| (!fields.error.is_nil()).then_some(ReportedOutcome::Unknown));
-        let text_value = |name: &str| Value::from(name);
         match step_kind {
             StepKind::Read => {
                 let read_value = if result.is_nil() { fields.value } else { result };
-                let request = Value::list([text_value("r"), fields.key.clone(), Value::Nil]);
-                transaction.steps.push([request, Value::list([text_value("r"), fields.key, read_value])]);
+                let request = Value::list([Value::text("r"), fields.key.clone(), Value::Nil]);
+                transaction.steps.push((request, Value::list([Value::text("r"), fields.key, read_value])));
             }
             StepKind::Write(name) => {
-                let write_step = Value::list([text_value(name), fields.key, fields.value]);
-                transaction.steps.push([write_step.clone(), write_step]);
+                let write_step = Value::list([Value::text(name), fields.key, fields.value]);
+                transaction.steps.push((write_step.clone(), write_step));
             }
             StepKind::Marker(marker_outcome) => outcome = outcome.max(marker_outcome),
         }
@@ -159,9 +157,7 @@ impl TransactionTable {
     pub(super) fn merge(self) -> impl Iterator<Item = MergedTransaction> {
         let has_timestamps = self.has_timestamps();
         self.transactions.into_iter().map(move |transaction| {
-            let line = transaction.line;
-            let (request_steps, response_steps): (Vec<Value>, Vec<Value>) =
-                transaction.steps.into_iter().map(|[a, b]| (a, b)).unzip();
+            let (request_steps, response_steps): (Vec<Value>, Vec<Value>) = transaction.steps.into_iter().unzip();
             let is_completed = !has_timestamps || !transaction.end.is_nil() && !transaction.is_last_step_open;
             let default_outcome = if is_completed { ReportedOutcome::Succeeded } else { ReportedOutcome::Unknown };
             let kind = transaction.outcome.unwrap_or(default_outcome).kind();
@@ -178,7 +174,7 @@ impl TransactionTable {
             let completion_steps = if kind == Kind::Ok { response_steps } else { request_steps.clone() };
             let invocation = make_fields(Kind::Invoke, request_steps, transaction.start.clone());
             let completion = make_fields(kind, completion_steps, transaction.end.clone());
-            MergedTransaction { line, invocation, completion, is_completed }
+            MergedTransaction { line: transaction.line, invocation, completion, is_completed }
         })
     }
 }

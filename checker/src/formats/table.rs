@@ -57,18 +57,13 @@ impl Header {
         };
         let names: Vec<String> =
             text.split(is_separator).map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned()).collect();
-        let mut columns: Vec<Option<(Column, Option<i32>)>> = names.iter().map(|name| parse_column(name)).collect();
+        let mut columns: Vec<_> = names.iter().map(|name| parse_column(name)).collect();
+        let position_of = |wanted: &str| names.iter().position(|name| name.eq_ignore_ascii_case(wanted));
         // If another column holds the event type, `type` holds the name of the operation.
-        let count_of = |meaning: Column| columns.iter().flatten().filter(|(column, _)| *column == meaning).count();
-        if count_of(Column::F) == 0 && count_of(Column::Kind) > 1 {
-            let index = names.iter().position(|name| name.eq_ignore_ascii_case("type"));
-            if let Some(index) = index {
-                columns[index] = Some((Column::F, None));
-            }
-        }
+        let type_column = position_of("type").filter(|_| count_columns(&columns, Column::Kind) > 1);
         // In exported trace spans, `name` holds the name of the operation.
-        if !columns.iter().flatten().any(|(column, _)| *column == Column::F)
-            && let Some(index) = names.iter().position(|name| name.eq_ignore_ascii_case("name"))
+        if count_columns(&columns, Column::F) == 0
+            && let Some(index) = type_column.or_else(|| position_of("name"))
         {
             columns[index] = Some((Column::F, None));
         }
@@ -87,8 +82,7 @@ impl Header {
             }
         }
         // The duration is redundant if the file has both start and end times.
-        let has_column = |target: Column| columns.iter().flatten().any(|(column, _)| *column == target);
-        if has_column(Column::Start) && has_column(Column::End) {
+        if count_columns(&columns, Column::Start) > 0 && count_columns(&columns, Column::End) > 0 {
             columns
                 .iter_mut()
                 .filter(|column| column.is_some_and(|(column, _)| column == Column::Duration))
@@ -102,7 +96,7 @@ impl Header {
     }
 
     fn has_column(&self, column: Column) -> bool {
-        self.columns.iter().flatten().any(|(candidate, _)| *candidate == column)
+        count_columns(&self.columns, column) > 0
     }
 
     /// Returns whether this is the header of netsplit's native CSV format.
@@ -141,6 +135,10 @@ impl Header {
     }
 }
 
+fn count_columns(columns: &[Option<(Column, Option<i32>)>], meaning: Column) -> usize {
+    columns.iter().flatten().filter(|(column, _)| *column == meaning).count()
+}
+
 /// Splits text into lines that end in LF, CR or CRLF.
 fn split_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = Some(text);
@@ -154,13 +152,15 @@ fn split_lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadContext) -> ReadResult {
-    let error_at_line = |line, reason| FormatError { line, reason };
     if let Some(column) = header.missing_required_column() {
-        let names = truncate_for_display(&header.names.join(", "));
-        return Err(error_at_line(header.line, format!("the table has no column {column}; its columns are {names}")));
+        let names = truncate_for_display(header.names.join(", "));
+        return Err(FormatError::new(
+            header.line,
+            format!("the table has no column {column}; its columns are {names}"),
+        ));
     }
     let mut importer = Importer::default();
-    header.missing_column_warning().into_iter().for_each(|warning| importer.warn(warning));
+    importer.warnings.extend(header.missing_column_warning());
     header.unrecognized_names().for_each(|name| context.ignored_fields.record(name));
     for (name, column) in header.names.iter().zip(&header.columns) {
         if let Some((column, _)) = column {
@@ -180,7 +180,7 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
         if record.cells().skip(column_count).any(|cell| !cell.trim_ascii().is_empty()) {
             let reason = "the row has more values than the header has columns; name every column, and quote a value \
                           that contains the separator";
-            return Err(error_at_line(line, reason.to_owned()));
+            return Err(FormatError::new(line, reason));
         }
         if input.is_line_unterminated && record.len() < min_row_len {
             return Err(cut_off_error(line));
@@ -192,11 +192,11 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
             let Some((column, unit)) = header.columns.get(index).copied().flatten() else { continue };
             let name = &header.names[index];
             let text = std::str::from_utf8(cell)
-                .map_err(|_| error_at_line(line, format!("`{name}` is not valid UTF-8; save the file as UTF-8")))?
+                .map_err(|_| FormatError::new(line, format!("`{name}` is not valid UTF-8; save the file as UTF-8")))?
                 .trim();
             importer.record_time_unit(column, unit, name);
             let value = parse_column_value(column, text, context)
-                .map_err(|reason| error_at_line(line, format!("`{name}`: {reason}")))?;
+                .map_err(|reason| FormatError::new(line, format!("`{name}`: {reason}")))?;
             if matches!(column, Column::Key | Column::Value | Column::Result) {
                 rounding_detector.observe(&value, line);
             }
@@ -208,11 +208,11 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
             importer.warn(format!("line {line} has no value and no line ending; remove it if it was cut off"));
         }
         if row.fields.f.is_nil() {
-            return Err(error_at_line(line, "the row has no operation name, such as read or write".to_owned()));
+            return Err(FormatError::new(line, "the row has no operation name, such as read or write"));
         }
-        row.import(line, &mut importer, context).map_err(|reason| error_at_line(line, reason))?;
+        row.import(line, &mut importer, context).map_err(|reason| FormatError::new(line, reason))?;
     }
-    rounding_detector.warning().into_iter().for_each(|warning| importer.warn(warning));
+    importer.warnings.extend(rounding_detector.warning());
     importer.finish(context)
 }
 
@@ -232,18 +232,13 @@ fn parse_column_value(column: Column, text: &str, context: &mut ReadContext) -> 
         | Column::Node
         | Column::Kind
         | Column::F
-        | Column::Error => {
-            let text = text.strip_prefix(':').unwrap_or(text);
-            context.charge_memory(text.len())?;
-            Ok(Value::Text(context.intern(text)))
-        }
+        | Column::Error => context.text_value(text.strip_prefix(':').unwrap_or(text)),
         _ => parse_cell(text, context),
     }
 }
 
 /// Parses a cell as JSON, EDN or a Python literal if it starts like one, and as plain text otherwise.
 pub(super) fn parse_cell(text: &str, context: &mut ReadContext) -> Result<Value, String> {
-    let to_message = |error: ParseError| error.reason;
     match text.to_ascii_lowercase().as_str() {
         "null" | "nil" | "none" | "<nil>" => return Ok(Value::Nil),
         "true" => return Ok(Value::Bool(true)),
@@ -265,13 +260,12 @@ pub(super) fn parse_cell(text: &str, context: &mut ReadContext) -> Result<Value,
             Err(_) if text.contains('\'') && !text.contains('"') => {
                 let text =
                     text.replace('\'', "\"").replace("None", "nil").replace("True", "true").replace("False", "false");
-                return parse_edn_cell(&text, context).map_err(to_message);
+                return parse_edn_cell(&text, context).map_err(|error| error.reason);
             }
-            Err(_) => return parse_edn_cell(text, context).map_err(to_message),
+            Err(_) => return parse_edn_cell(text, context).map_err(|error| error.reason),
         }
     }
-    context.charge_memory(text.len())?;
-    Ok(Value::Text(context.intern(text)))
+    context.text_value(text)
 }
 
 /// Returns whether the opening bracket is matched by the last character or is never closed. Brackets inside strings are

@@ -2,7 +2,6 @@
 //! that order is clearly wrong (see [`order`]).
 
 use std::collections::BTreeSet;
-use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,7 +29,7 @@ use crate::{Actor, Event, History, Kind, Value};
 pub(super) struct Importer {
     events: Vec<Event>,
     line_map: LineMap,
-    warnings: Vec<String>,
+    pub(super) warnings: Vec<String>,
     pub(super) guesses: Guesses,
     pub(super) timestamp_parser: TimestampParser,
     coarse_times: CoarseTimes,
@@ -73,8 +72,9 @@ impl Importer {
     pub(super) fn push(&mut self, fields: Fields, line: u64, context: &mut ReadContext) -> Result<(), String> {
         context.charge_memory(size_of::<Event>())?;
         let position = self.events.len();
+        // Jepsen's formats only allow the standard names of event types.
         let parsed_kind =
-            fields.kind.as_text().and_then(|name| native::parse_kind(name).or_else(|| self.parse_kind_alias(name)));
+            fields.kind.as_text().and_then(if self.is_jepsen { native::parse_kind } else { columns::parse_kind });
         let mut kind = parsed_kind.ok_or_else(|| {
             format!("`type` must be invoke, ok, fail or info, found {}", describe_value(&fields.kind))
         })?;
@@ -123,11 +123,6 @@ impl Importer {
         let own_event =
             self.events.iter().rev().take(MAX_SEARCHED_EVENTS).find(|event| Some(&event.process) == process);
         own_event.into_iter().chain(self.events.last()).map(|event| event.time).max().unwrap_or_default()
-    }
-
-    /// Parses an alternative name for an event type. Jepsen's formats only allow the standard names.
-    fn parse_kind_alias(&self, name: &str) -> Option<Kind> {
-        if self.is_jepsen { None } else { columns::parse_kind(name) }
     }
 
     fn parse_process(&mut self, process: Value, kind: Kind, line: u64) -> Result<Option<Actor>, String> {
@@ -216,8 +211,8 @@ impl Importer {
     }
 
     /// Adds a warning about the file.
-    pub(super) fn warn(&mut self, warning: String) {
-        self.warnings.push(warning);
+    pub(super) fn warn(&mut self, warning: impl Into<String>) {
+        self.warnings.push(warning.into());
     }
 
     /// Normalizes the events, and returns the history and the warnings. Fails if missing processes cannot be inferred
@@ -225,57 +220,55 @@ impl Importer {
     pub(super) fn finish(mut self, context: &mut ReadContext) -> ReadResult {
         self.flush_transactions(context)?;
         if let Some(line) = self.result_classifier.first_read_without_value() {
-            let reason = "the results are status codes, so the values that were read are missing; add a column `value`"
-                .to_owned();
-            return Err(FormatError { line, reason });
+            return Err(FormatError::new(
+                line,
+                "the results are status codes, so the values that were read are missing; add a column `value`",
+            ));
         }
         self.warnings.extend(context.ignored_fields.warning());
         if self.duration_column.is_unit_inferred {
             let name = &self.duration_column.name;
-            self.warnings.push(format!(
+            self.warn(format!(
                 "`{name}` has no unit; assuming the unit of the timestamps; to choose, use a name such as `{name}_ms`"
             ));
         }
         self.warnings.extend(self.first_never_returned.map(|line| never_returned::warning(&format!("line {line}"))));
         if self.timestamp_parser.assumes_seconds {
-            let warning = "assuming that the timestamps are seconds; to choose, name the unit, as in `start_ms`";
-            self.warnings.push(warning.to_owned());
+            self.warn("assuming that the timestamps are seconds; to choose, name the unit, as in `start_ms`");
         }
         self.warnings.extend(self.result_words.resolve(&mut self.events, &mut self.guesses));
         if self.has_table_names {
-            self.warnings.push("objects are identified by `table` and `key` together".to_owned());
+            self.warn("objects are identified by `table` and `key` together");
         }
         if self.missing_f_count > 0 {
-            self.warnings.push(format!("{} events have no `f`; assuming `txn`", self.missing_f_count));
+            self.warn(format!("{} events have no `f`; assuming `txn`", self.missing_f_count));
         }
         self.warnings.extend(clients::number_named_clients(&mut self.events));
         self.events.iter_mut().for_each(names::normalize_event);
         if let Some(line) = self.first_event_without_process.filter(|_| self.has_event_with_process) {
-            return Err(FormatError { line, reason: "`process` is missing, but other operations have one".to_owned() });
+            return Err(FormatError::new(line, "`process` is missing, but other operations have one"));
         }
         if completions::has_only_completed_transactions(&self.events) {
             context.charge_memory(size_of_val(&self.events[..])).map_err(|reason| FormatError { line: 1, reason })?;
             self.events = completions::add_invocations(self.events, self.has_event_with_process);
             context.has_real_time_order = false;
             context.final_positions.clear();
-            self.warnings.push("no transaction has an invocation, so their real-time order is unknown".to_owned());
+            self.warn("no transaction has an invocation, so their real-time order is unknown");
         } else {
             if let Some(line) = self.first_event_without_process {
                 clients::infer_processes(&mut self.events).map_err(|reason| FormatError { line, reason })?;
-                self.warnings
-                    .push("no event has a `process`; completions were matched to invocations by value".to_owned());
+                self.warn("no event has a `process`; completions were matched to invocations by value");
             }
             self.resolve_order(context)?;
             if context.sorted_by_time {
                 self.coarse_times.check_order(&self.events, self.line_map.line_of(0))?;
             } else if let Some(rounding) = self.coarse_times.rounding() {
-                self.warnings.push(format!("{rounding}; using the order of the lines"));
+                self.warn(format!("{rounding}; using the order of the lines"));
             }
         }
         if let Some(line) = self.first_op_without_process {
             if self.has_op_with_process {
-                let reason = "the process is missing, but other operations have one".to_owned();
-                return Err(FormatError { line, reason });
+                return Err(FormatError::new(line, "the process is missing, but other operations have one"));
             }
             clients::reuse_processes(&mut self.events);
         }
@@ -316,13 +309,14 @@ impl Importer {
         let index_of = |event: &Event| u128::from(event.index);
         if self.needs_time_sort {
             if self.events.iter().all(|event| event.kind == Kind::Invoke) {
-                let reason = "no operation has an `end`, so no operation ever completed".to_owned();
-                return Err(FormatError { line: self.line_map.line_of(0), reason });
+                return Err(FormatError::new(
+                    self.line_map.line_of(0),
+                    "no operation has an `end`, so no operation ever completed",
+                ));
             }
             let (order, is_ambiguous) = order::sort_by_clock(&self.events, &time_of);
             if is_ambiguous {
-                let warning = "some operations end exactly when others start; assuming that they ended first";
-                self.warnings.push(warning.to_owned());
+                self.warn("some operations end exactly when others start; assuming that they ended first");
             }
             let order = never_returned::complete_abandoned(&mut self.events, order, &self.endless_positions);
             self.reorder(&order, context);
@@ -330,18 +324,15 @@ impl Importer {
             return Ok(());
         }
         if !self.has_missing_time {
-            let Some(conflict) = order::find_order_conflict(&self.events, time_of) else { return Ok(()) };
-            context.sorted_by_time = self.resolve_order_conflict(conflict, time_of, "time", context)?;
+            let Some((conflict, position)) = order::find_order_conflict(&self.events, time_of) else { return Ok(()) };
+            context.sorted_by_time = self.resolve_order_conflict(conflict, position, time_of, "time", context)?;
             return Ok(());
         }
         // Indices may repeat or go backward. They only matter if they restart at the beginning of another log.
         match order::find_order_conflict(&self.events, index_of) {
-            Some(OrderConflict::Concatenated(position) | OrderConflict::PossiblyConcatenated(position))
-                if !self.has_missing_index =>
-            {
-                self.resolve_order_conflict(OrderConflict::Concatenated(position), index_of, "index", context)
-                    .map(|_| ())
-            }
+            Some((conflict, position)) if conflict != OrderConflict::Unordered && !self.has_missing_index => self
+                .resolve_order_conflict(OrderConflict::Concatenated, position, index_of, "index", context)
+                .map(|_| ()),
             _ => Ok(()),
         }
     }
@@ -350,39 +341,35 @@ impl Importer {
     fn resolve_order_conflict(
         &mut self,
         conflict: OrderConflict,
+        position: usize,
         sort_key: impl Fn(&Event) -> u128,
         field_name: &str,
         context: &mut ReadContext,
     ) -> Result<bool, FormatError> {
-        let (OrderConflict::Concatenated(position)
-        | OrderConflict::PossiblyConcatenated(position)
-        | OrderConflict::Unordered(position)) = conflict;
-        if self.is_jepsen && matches!(conflict, OrderConflict::Unordered(_)) {
-            // Jepsen has a single recorder, so the file order is correct even if the clock went backward.
-            let line = self.line_map.line_of(position);
-            self.warnings
-                .push(format!("line {line} has an earlier time than preceding lines; using the order of the lines"));
+        let line = self.line_map.line_of(position);
+        // Jepsen has a single recorder, so the file order is correct even if the clock went backward.
+        if self.is_jepsen && conflict == OrderConflict::Unordered {
+            self.warn(format!("line {line} has an earlier time than preceding lines; using the order of the lines"));
             return Ok(false);
         }
         let (order, is_ambiguous) = order::sort_by_clock(&self.events, &sort_key);
         // Timestamps can be equal, but indices from a single counter cannot.
         let has_duplicate_index = field_name == "index"
             && order.windows(2).any(|pair| self.events[pair[0]].index == self.events[pair[1]].index);
-        let line = self.line_map.line_of(position);
-        let detail = if matches!(conflict, OrderConflict::Unordered(_)) {
+        let detail = if conflict == OrderConflict::Unordered {
             "and it is not the start of another log"
         } else if order::has_clock_regression(&self.events, &sort_key) {
             "and a process's own events are out of order too"
         } else if is_ambiguous || has_duplicate_index {
             "and some values are equal, so the order is ambiguous"
         } else {
-            self.warnings.push(format!(
+            self.warn(format!(
                 "line {line} is out of order; sorted the lines by `{field_name}`, assuming a single clock"
             ));
             self.reorder(&order, context);
             return Ok(true);
         };
-        if matches!(conflict, OrderConflict::PossiblyConcatenated(_)) {
+        if conflict == OrderConflict::PossiblyConcatenated {
             return Ok(false);
         }
         let hint = format!("sort the lines chronologically, or remove `{field_name}` if they are already in order");
@@ -433,7 +420,7 @@ pub(super) fn saturating_duration(nanoseconds: u128) -> Duration {
 /// Appends a `rebalance` step to a log operation. The step lists the keys that were reassigned during the operation.
 fn with_rebalances(value: Value, rebalances: &Value) -> Value {
     let (Value::List(steps), Some(entries)) = (&value, rebalances.as_list()) else { return value };
-    let keys = entries.iter().filter_map(|entry| entry.as_map()?.get(&Value::text("keys"))?.as_list());
+    let keys = entries.iter().filter_map(|entry| entry.field("keys")?.as_list());
     let keys: Vec<Value> = keys.flatten().cloned().collect();
     if keys.is_empty() {
         return value;

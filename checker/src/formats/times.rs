@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::decimal::parse_decimal;
+use super::decimal::{is_digits, parse_decimal};
 use crate::Value;
 
 /// Parses the timestamps of one file.
@@ -234,9 +234,11 @@ fn offset_seconds(text: &str) -> Option<i64> {
 }
 
 fn parse_digits(digits: &str, max_len: usize) -> Option<i64> {
-    let is_valid = !digits.is_empty() && digits.len() <= max_len && digits.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_digits(digits) || digits.len() > max_len {
+        return None;
+    }
     // Only fractional seconds can exceed 18 digits, and for those the caller only checks the syntax.
-    is_valid.then(|| digits.get(..digits.len().min(18)).and_then(|digits| digits.parse().ok())).flatten()
+    digits[..digits.len().min(18)].parse().ok()
 }
 
 #[cfg(test)]

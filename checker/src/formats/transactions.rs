@@ -1,7 +1,6 @@
 //! Shared code for the formats that only list sessions of read/write transactions, without timestamps.
 
 use std::collections::BTreeSet;
-use std::mem::size_of;
 use std::time::Duration;
 
 use super::cursor::ReadContext;

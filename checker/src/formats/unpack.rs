@@ -27,15 +27,15 @@ impl Default for DecompressionLimits {
 
 /// A gzip decoder that returns an error once its output exceeds the limits.
 pub(super) struct LimitedGzDecoder<R> {
-    decoder: MultiGzDecoder<CountingReader<R>>,
+    /// The limit of the `Take` starts at `u64::MAX`, and only serves to count the compressed bytes.
+    decoder: MultiGzDecoder<io::Take<R>>,
     output_bytes: u64,
     limits: DecompressionLimits,
 }
 
 impl<R: BufRead> LimitedGzDecoder<R> {
     pub(super) fn new(compressed: R, limits: DecompressionLimits) -> LimitedGzDecoder<R> {
-        let reader = CountingReader { inner: compressed, consumed_bytes: 0 };
-        LimitedGzDecoder { decoder: MultiGzDecoder::new(reader), output_bytes: 0, limits }
+        LimitedGzDecoder { decoder: MultiGzDecoder::new(compressed.take(u64::MAX)), output_bytes: 0, limits }
     }
 }
 
@@ -44,8 +44,8 @@ impl<R: BufRead> Read for LimitedGzDecoder<R> {
         let bytes_read = self.decoder.read(buffer)?;
         self.output_bytes += bytes_read as u64;
         let DecompressionLimits { most_bytes, most_times } = self.limits;
-        let ratio_limit_bytes =
-            self.decoder.get_ref().consumed_bytes.saturating_mul(most_times).max(RATIO_EXEMPT_BYTES);
+        let consumed_bytes = u64::MAX - self.decoder.get_ref().limit();
+        let ratio_limit_bytes = consumed_bytes.saturating_mul(most_times).max(RATIO_EXEMPT_BYTES);
         let message = if self.output_bytes > ratio_limit_bytes {
             format!("the file decompresses to more than {most_times} times its size, which exceeds the limit")
         } else if self.output_bytes > most_bytes {
@@ -56,31 +56,6 @@ impl<R: BufRead> Read for LimitedGzDecoder<R> {
         Err(io::Error::other(format!(
             "{message}; if it is a history, decompress it with `gunzip` and check the result"
         )))
-    }
-}
-
-/// A reader that counts the bytes consumed from it.
-struct CountingReader<R> {
-    inner: R,
-    consumed_bytes: u64,
-}
-
-impl<R: BufRead> Read for CountingReader<R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let bytes_read = self.inner.read(buffer)?;
-        self.consumed_bytes += bytes_read as u64;
-        Ok(bytes_read)
-    }
-}
-
-impl<R: BufRead> BufRead for CountingReader<R> {
-    fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        self.inner.fill_buf()
-    }
-
-    fn consume(&mut self, amount: usize) {
-        self.inner.consume(amount);
-        self.consumed_bytes += amount as u64;
     }
 }
 

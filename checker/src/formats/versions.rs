@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::columns::{self, Column};
+use super::responses::{self, ResponseKind};
 use super::write_results::{find_successes, has_data, is_unconditional_write};
+use crate::judge::inference::is_read;
 use crate::{Event, Kind, Value};
-
-const READ_OPS: [&str; 3] = ["read", "get", "load"];
 
 /// The location of the value in a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,9 +72,9 @@ pub(super) fn strip_versions(events: &mut [Event]) -> Option<String> {
         if event.kind == Kind::Invoke {
             written_values.insert(process, event.value.clone());
         } else if let Some(value) = location.extract(&event.value).filter(|_| event.kind == Kind::Ok) {
-            let is_read = READ_OPS.contains(&&*event.f);
+            let is_read = is_read(&event.f);
             let is_echo = is_unconditional_write(&event.f) && written_values.get(&process) == Some(&value);
-            if super::responses::classify(&event.value) == super::responses::ResponseKind::Error {
+            if responses::classify(&event.value) == ResponseKind::Error {
                 event.kind = if is_read { Kind::Fail } else { event.kind };
             } else if is_read || is_echo {
                 first_index = first_index.or(Some(event.index));
@@ -103,7 +103,7 @@ fn find_value_location(events: &[Event]) -> Option<ValueLocation> {
     }
     // Writes may return only the version. In that case, the value must be in a field of the read response with a name
     // such as `value`.
-    let reads = events.iter().filter(|event| event.kind == Kind::Ok && READ_OPS.contains(&&*event.f));
+    let reads = events.iter().filter(|event| event.kind == Kind::Ok && is_read(&event.f));
     let value_field =
         reads.filter_map(|event| event.value.as_map()).find_map(|map| map.keys().find(|name| is_value_field(name)));
     value_field.cloned().map(ValueLocation::Field).or_else(|| candidates?.into_iter().next())

@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use super::guesses::Guesses;
 use super::responses::{self, ResponseKind};
+use crate::excerpt::truncate_for_display;
 use crate::judge::inference::is_counter_update;
-use crate::{Actor, Event, Kind, Value};
+use crate::{Event, Kind, Value};
 
 /// The operations whose value is their argument rather than their result.
 const OPS_WITH_ARGUMENT: [&str; 13] = [
@@ -128,8 +129,7 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
         }
         if is_indeterminate {
             let text = response.to_string();
-            first_indeterminate =
-                first_indeterminate.or_else(|| Some((event.index, crate::excerpt::truncate_for_display(&text))));
+            first_indeterminate = first_indeterminate.or_else(|| Some((event.index, truncate_for_display(&text))));
             (event.kind, event.value) = (Kind::Info, argument);
             event.error.get_or_insert_with(|| text.into());
         }
@@ -164,19 +164,19 @@ pub(super) fn reconcile_values(events: &mut [Event], guesses: &mut Guesses) -> V
             first_backfilled = first_backfilled.or(Some(event.index));
             events[invoke_index].value = response.clone();
         } else if !has_different_key(argument, response) && !is_increment_result(argument, response) {
-            first_ignored_response = first_ignored_response.or_else(|| Some((event.index, response.to_string())));
+            first_ignored_response =
+                first_ignored_response.or_else(|| Some((event.index, truncate_for_display(response))));
             events[position].value = argument.clone();
         }
     }
     let backfill_warning = first_backfilled.map(|position| {
-        let detail = "completed with a different value than it was invoked with";
         format!(
-            "event {position} (and possibly others) {detail}; using the completion's value for both; if that value \
-             is a result, record the argument as the invocation's `value`"
+            "event {position} (and possibly others) completed with a different value than it was invoked with; using \
+             the completion's value for both; if that value is a result, record the argument as the invocation's \
+             `value`"
         )
     });
     let ignored_response_warning = first_ignored_response.map(|(position, response)| {
-        let response = crate::excerpt::truncate_for_display(&response);
         format!(
             "event {position} (and possibly others) returned {response} for a write; treating it as an \
              acknowledgment, not as the written value"
@@ -214,13 +214,12 @@ const SAMPLE_SIZE: usize = 4;
 /// Treats `5` and `"5"` as the same value if requests use only one form and responses use the other. Clients and
 /// spreadsheets differ in which form they write. Returns a warning if values were converted.
 pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
-    let is_client_event = |event: &&Event| matches!(event.process, Actor::Process(_));
-    if !events.iter().filter(is_client_event).any(|event| contains_quoted_integer(&event.value)) {
+    if !events.iter().filter(|event| event.is_client()).any(|event| contains_quoted_integer(&event.value)) {
         return None;
     }
     let mut request_integers = IntegerForms::default();
     let mut response_integers = IntegerForms::default();
-    for event in events.iter().filter(is_client_event) {
+    for event in events.iter().filter(|event| event.is_client()) {
         match event.kind {
             Kind::Invoke => request_integers.record(&event.value),
             Kind::Ok if !OPS_WITH_ARGUMENT.contains(&&*event.f) => response_integers.record(&event.value),
@@ -234,8 +233,7 @@ pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
     let example = quoted_response_example.or_else(|| {
         first_common(&response_integers.numbers, &request_integers.quoted_numbers).filter(|_| can_convert_to_strings)
     })?;
-    for event in events.iter_mut().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)))
-    {
+    for event in events.iter_mut().filter(|event| event.kind == Kind::Ok && event.is_client()) {
         event.value = convert_integers(&event.value, quoted_response_example.is_some());
     }
     Some(format!(

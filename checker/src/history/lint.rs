@@ -116,8 +116,7 @@ fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
     let is_mismatch =
         completion.kind == Kind::Ok && !response_matches_request(&invocation.f, &invocation.value, &completion.value);
     is_mismatch.then(|| {
-        let [request, response] =
-            [&invocation.value, &completion.value].map(|value| truncate_for_display(&value.to_string()));
+        let [request, response] = [&invocation.value, &completion.value].map(truncate_for_display);
         format!(
             "the result {response} does not match the request in event {index}, {request}; both must have the \
              same steps and keys"

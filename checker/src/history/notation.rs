@@ -3,6 +3,7 @@
 //! A line has the form `process[@node] kind f [key=]value`. A value is `nil`, a number, a word, `[a b]` or `{k v}`. The
 //! time of an event is its position in milliseconds. The process `~` is the nemesis.
 
+use std::str::SplitWhitespace;
 use std::time::Duration;
 
 use crate::{Actor, Checker, Event, History, Kind, Value, Verdict};
@@ -70,27 +71,24 @@ fn parse_value(text: &str) -> Value {
     let spaced_text = ["[", "]", "{", "}"]
         .iter()
         .fold(text.to_owned(), |text, bracket| text.replace(bracket, &format!(" {bracket} ")));
-    let tokens: Vec<&str> = spaced_text.split_whitespace().collect();
-    let mut position = 0;
-    parse_tokens(&tokens, &mut position)
+    let mut tokens = spaced_text.split_whitespace();
+    parse_token(tokens.next().unwrap_or("nil"), &mut tokens)
 }
 
-fn parse_tokens(tokens: &[&str], position: &mut usize) -> Value {
-    let token = tokens.get(*position).copied().unwrap_or("nil");
-    *position += 1;
+/// Parses the value that starts with `token` and continues in `rest`.
+fn parse_token(token: &str, rest: &mut SplitWhitespace<'_>) -> Value {
     match token {
-        "[" => Value::list(parse_until(tokens, position, "]")),
-        "{" => Value::map(parse_until(tokens, position, "}").chunks(2).map(|pair| (pair[0].clone(), pair[1].clone()))),
+        "[" => Value::list(parse_until(rest, "]")),
+        "{" => Value::map(parse_until(rest, "}").chunks(2).map(|pair| (pair[0].clone(), pair[1].clone()))),
         "nil" => Value::Nil,
         token => token.parse().map_or_else(|_| Value::text(token), Value::Int),
     }
 }
 
-fn parse_until(tokens: &[&str], position: &mut usize, closing_bracket: &str) -> Vec<Value> {
+fn parse_until(rest: &mut SplitWhitespace<'_>, closing_bracket: &str) -> Vec<Value> {
     let mut items = Vec::new();
-    while tokens.get(*position).is_some_and(|token| *token != closing_bracket) {
-        items.push(parse_tokens(tokens, position));
+    while let Some(token) = rest.next().filter(|token| *token != closing_bracket) {
+        items.push(parse_token(token, rest));
     }
-    *position += 1;
     items
 }

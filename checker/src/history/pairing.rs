@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::compact::to_u32;
-use super::{Event, History, Kind, Operation};
+use super::{Event, History, Kind, Operation, Value};
 
 /// Random access to the events of a history, regardless of how they are stored.
 pub(crate) trait Events: Sync {
@@ -151,6 +151,30 @@ pub enum PairingError {
         /// The index of the open invocation.
         open: u64,
     },
+}
+
+impl Event {
+    /// Returns whether a client, as opposed to the nemesis or another actor, caused this event.
+    pub(crate) fn is_client(&self) -> bool {
+        self.client_process().is_some()
+    }
+}
+
+impl<'h> Operation<'h> {
+    /// Returns the key that the operation was invoked on.
+    pub(crate) fn key(&self) -> &'h Value {
+        &self.invocation.key
+    }
+
+    /// Returns the value that the operation was invoked with.
+    pub(crate) fn argument(&self) -> &'h Value {
+        &self.invocation.value
+    }
+
+    /// Returns the positions of the invocation and, if there is one, the completion.
+    pub(crate) fn positions(&self) -> impl Iterator<Item = usize> + use<> {
+        [self.invoked_at].into_iter().chain(self.completed_at)
+    }
 }
 
 impl History {

@@ -61,6 +61,17 @@ impl Value {
         if self.is_nil() { String::new() } else { self.to_string() }
     }
 
+    /// Returns the last element of a list that is not empty, and otherwise the value itself. For the argument of a
+    /// write or a compare-and-set, this is the new value.
+    pub(crate) fn last_or_self(&self) -> &Value {
+        self.as_list().and_then(<[Value]>::last).unwrap_or(self)
+    }
+
+    /// Returns the entry of a map whose key is the text `name`.
+    pub(crate) fn field(&self, name: &str) -> Option<&Value> {
+        self.as_map()?.get(&Value::text(name))
+    }
+
     /// Returns whether this is [`Value::Nil`].
     pub fn is_nil(&self) -> bool {
         matches!(self, Value::Nil)

@@ -67,9 +67,8 @@ pub(super) fn value_of_missing_key(model: &str) -> Option<Value> {
 
 /// Applies `change` to the completion of each read that returned nil. Returns whether there was such a read.
 pub(super) fn change_nil_reads(history: &mut Cow<'_, History>, change: impl Fn(&mut Event)) -> bool {
-    let is_nil_read = |event: &Event| {
-        event.kind == Kind::Ok && event.client_process().is_some() && returns_value(&event.f) && event.value.is_nil()
-    };
+    let is_nil_read =
+        |event: &Event| event.kind == Kind::Ok && event.is_client() && returns_value(&event.f) && event.value.is_nil();
     let has_nil_reads = history.events.iter().any(is_nil_read);
     if has_nil_reads {
         history.to_mut().events.iter_mut().filter(|event| is_nil_read(event)).for_each(change);

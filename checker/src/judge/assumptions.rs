@@ -1,7 +1,6 @@
 //! Describes the assumptions that are made when checking a history, so that they can be shown with the verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use super::inference::{self, is_read};
 use super::results::UpdateResults;
@@ -18,20 +17,30 @@ use crate::{Event, Evidence, History, Kind, Operation, Outcome, Value, Verdict};
 
 /// An assumption about a history that can change its verdict. It is displayed as one line, which ends with the way to
 /// choose otherwise.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Assumption {
     /// The values are `[key value]` tuples, and each key is an object of this model.
+    #[error("assuming that values are [key value]; to confirm, use --model 'independent-{0}'")]
     Tuples(String),
     /// The pairs that are written are the values of one register of this model.
+    #[error("assuming one register of pairs; for [key value] tuples, use --model independent-{0}")]
     PairsAreValues(String),
     /// A compare-and-set with three values is `[key old new]`.
+    #[error("assuming that `cas` has [key old new]; to confirm, record [key [old new]]")]
     CasTriples,
     /// `""` means that there is no value.
+    #[error("assuming that \"\" means no value; to treat it as a value, use --init nil")]
     EmptyStringIsNil,
     /// A counter that reads nil is 0.
+    #[error("assuming that a counter that reads nil is 0; to ignore such reads, use --init 0")]
     NilCounterIsZero,
     /// Reads that returned nil have an unknown result.
+    #[error(
+        "{count} {reads} returned nil{suffix}; as in Knossos, nil is treated as an unknown result",
+        reads = if *.count == 1 { "read" } else { "reads" },
+        suffix = if *.is_after_write { " after a write had been acknowledged" } else { "" }
+    )]
     NilReadsAreUnknown {
         /// The number of such reads.
         count: u64,
@@ -39,32 +48,62 @@ pub enum Assumption {
         is_after_write: bool,
     },
     /// Keys start empty, although this value was observed before any write.
+    #[error(
+        "assuming that keys start empty; if they start at {0}, use --init {quote}{0}{quote}",
+        quote = shell_quote(.0)
+    )]
     StartsEmpty(Value),
     /// This word, which was never written, is a value and not an error or a missing key.
+    #[error(
+        "assuming that {0} is a value; record a missing key as nil, and an error as `info`{hint}",
+        hint = marker_hint(.0)
+    )]
     WordIsValue(Value),
     /// This word, which is the initial value without quotes, means that there is no value.
+    #[error("assuming that {0} means no value; if it is a stored value, use --init '{0}'")]
     WordIsNil(Value),
     /// The value of an `add` is its amount and not its result.
+    #[error("assuming that an increment's value is its amount; if it is the result, omit it")]
     AddsItsValue,
     /// The numbers that this update returned are not checked.
+    #[error(
+        "assuming that the numbers that `{0}` returned are only acknowledgments, which are not checked; \
+         record an amount as the invocation's `value`"
+    )]
     ResultsAreAcknowledgments(String),
     /// The number that an update returns is the value of the counter.
+    #[error("assuming that updates return the counter's new or previous value; if not, omit their results")]
     ResultsAreCounterValues,
     /// The values that updates returned are only checked against the bounds of a read.
+    #[error("the results of updates are checked like reads; to require exact results, use --model counter-lin")]
     ResultsAreReads,
     /// A conditional write is rejected only if its condition does not hold.
+    #[error("assuming that a write is rejected only if its condition does not hold; if not, record it as `fail`")]
     RejectionShowsCondition,
     /// The model does not check whether the conditions of rejected writes held.
+    #[error("only linearizability checks why a write was rejected; to check that, use --model cas-register")]
     RejectionsAreNotChecked,
     /// The test ended by polling every log.
+    #[error("assuming that the test ended by polling every log; if not, record each consumer's `assign`")]
     LogsArePolled,
     /// This many acknowledged messages may still be waiting for a poll.
+    #[error(
+        "{0} {messages} at the end of the logs could not be checked; to check all, end the test by \
+         polling every log until it returns nothing",
+        messages = if *.0 == 1 { "message" } else { "messages" }
+    )]
     UnpolledMessages(usize),
     /// Counters start at 0.
+    #[error("assuming that counters start at 0; to choose, use --init")]
     StartsAtZero,
     /// An `add` without an amount adds 1.
+    #[error("assuming that `add` without a value adds 1; if not, record the amount")]
     AddsOne,
     /// A value that was never written is the initial value of its key.
+    #[error(
+        "{value} was read from {key} but never written, so it is assumed to be the initial value; use \
+         `--init nil` if all keys start empty"
+    )]
     UnwrittenIsInitial {
         /// The key that was read.
         key: Value,
@@ -72,131 +111,39 @@ pub enum Assumption {
         value: Value,
     },
     /// The evidence shows this initial value as nil.
+    #[error("the initial value {0} is shown as nil")]
     InitialIsShownAsNil(Value),
     /// Causal consistency includes convergence.
+    #[error("`causal` is causal consistency with convergence; for causal memory, use `causal-memory`")]
     Convergence,
     /// The result of a delete shows whether the key existed.
+    #[error("assuming that a delete's result shows whether the key existed; if not, omit the results")]
     DeleteReportsKey,
     /// Every read after the last update is a final read.
+    #[error("assuming that reads after the last update are final; to choose, mark reads with `final?`")]
     FinalReads,
     /// The queue was empty at the end.
+    #[error("assuming that the queue was drained; if not, use --model unordered-queue")]
     QueueIsDrained,
     /// The first read of a bank has the correct total.
+    #[error("assuming that the first read has the correct total; to state the total, use --init")]
     FirstTotal,
     /// No account may be overdrawn.
+    #[error("assuming no overdrafts; to allow them, use --init '{{:negative-balances? true}}'")]
     NoOverdraft,
 }
 
-impl fmt::Display for Assumption {
-    #[expect(clippy::too_many_lines, reason = "one message for each assumption")]
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Assumption::Tuples(model) => {
-                return write!(
-                    f,
-                    "assuming that values are [key value]; to confirm, use --model 'independent-{model}'"
-                );
-            }
-            Assumption::PairsAreValues(model) => {
-                return write!(
-                    f,
-                    "assuming one register of pairs; for [key value] tuples, use --model independent-{model}"
-                );
-            }
-            Assumption::CasTriples => "assuming that `cas` has [key old new]; to confirm, record [key [old new]]",
-            Assumption::EmptyStringIsNil => "assuming that \"\" means no value; to treat it as a value, use --init nil",
-            Assumption::NilCounterIsZero => {
-                "assuming that a counter that reads nil is 0; to ignore such reads, use --init 0"
-            }
-            Assumption::NilReadsAreUnknown { count, is_after_write } => {
-                let reads = if *count == 1 { "read" } else { "reads" };
-                let suffix = if *is_after_write { " after a write had been acknowledged" } else { "" };
-                return write!(
-                    f,
-                    "{count} {reads} returned nil{suffix}; as in Knossos, nil is treated as an unknown result"
-                );
-            }
-            Assumption::StartsEmpty(value) => {
-                let quote = if value.as_text().is_some() { "'" } else { "" };
-                return write!(
-                    f,
-                    "assuming that keys start empty; if they start at {value}, use --init {quote}{value}{quote}"
-                );
-            }
-            Assumption::WordIsValue(value) => {
-                write!(f, "assuming that {value} is a value; record a missing key as nil, and an error as `info`")?;
-                return match absent::result_text(value).filter(|text| absent::is_marker(text)) {
-                    Some(marker) => {
-                        write!(f, "; if an empty register returns it, use --init '{}'", marker.escape_debug())
-                    }
-                    None => Ok(()),
-                };
-            }
-            Assumption::WordIsNil(value) => {
-                return write!(
-                    f,
-                    "assuming that {value} means no value; if it is a stored value, use --init '{value}'"
-                );
-            }
-            Assumption::AddsItsValue => {
-                "assuming that an increment's value is its amount; if it is the result, omit it"
-            }
-            Assumption::ResultsAreAcknowledgments(name) => {
-                return write!(
-                    f,
-                    "assuming that the numbers that `{name}` returned are only acknowledgments, which are not checked; \
-                     record an amount as the invocation's `value`"
-                );
-            }
-            Assumption::ResultsAreCounterValues => {
-                "assuming that updates return the counter's new or previous value; if not, omit their results"
-            }
-            Assumption::ResultsAreReads => {
-                "the results of updates are checked like reads; to require exact results, use --model counter-lin"
-            }
-            Assumption::RejectionShowsCondition => {
-                "assuming that a write is rejected only if its condition does not hold; if not, record it as `fail`"
-            }
-            Assumption::RejectionsAreNotChecked => {
-                "only linearizability checks why a write was rejected; to check that, use --model cas-register"
-            }
-            Assumption::LogsArePolled => {
-                "assuming that the test ended by polling every log; if not, record each consumer's `assign`"
-            }
-            Assumption::UnpolledMessages(count) => {
-                let messages = if *count == 1 { "message" } else { "messages" };
-                return write!(
-                    f,
-                    "{count} {messages} at the end of the logs could not be checked; to check all, end the test by \
-                     polling every log until it returns nothing"
-                );
-            }
-            Assumption::StartsAtZero => "assuming that counters start at 0; to choose, use --init",
-            Assumption::AddsOne => "assuming that `add` without a value adds 1; if not, record the amount",
-            Assumption::UnwrittenIsInitial { key, value } => {
-                return write!(
-                    f,
-                    "{value} was read from {key} but never written, so it is assumed to be the initial value; use \
-                     `--init nil` if all keys start empty"
-                );
-            }
-            Assumption::InitialIsShownAsNil(value) => return write!(f, "the initial value {value} is shown as nil"),
-            Assumption::Convergence => {
-                "`causal` is causal consistency with convergence; for causal memory, use `causal-memory`"
-            }
-            Assumption::DeleteReportsKey => {
-                "assuming that a delete's result shows whether the key existed; if not, omit the results"
-            }
-            Assumption::FinalReads => {
-                "assuming that reads after the last update are final; to choose, mark reads with `final?`"
-            }
-            Assumption::QueueIsDrained => "assuming that the queue was drained; if not, use --model unordered-queue",
-            Assumption::FirstTotal => {
-                "assuming that the first read has the correct total; to state the total, use --init"
-            }
-            Assumption::NoOverdraft => "assuming no overdrafts; to allow them, use --init '{:negative-balances? true}'",
-        })
-    }
+/// Returns the quote that `value` needs on a command line.
+fn shell_quote(value: &Value) -> &'static str {
+    if value.as_text().is_some() { "'" } else { "" }
+}
+
+/// Suggests `--init` if `word` looks like the marker of a missing key.
+fn marker_hint(word: &Value) -> String {
+    let marker = absent::result_text(word).filter(|text| absent::is_marker(text));
+    marker.map_or_else(String::new, |marker| {
+        format!("; if an empty register returns it, use --init '{}'", marker.escape_debug())
+    })
 }
 
 /// Returns a message for each assumption that is made when `history` is checked against `model` with the initial value
@@ -309,7 +256,7 @@ pub(super) fn behind_violations(
     if operations.iter().any(|operation| operation.f() == "delete" && is_culprit(operation)) {
         assumptions.push(Assumption::DeleteReportsKey);
     }
-    let has_no_amount = |operation: &Operation<'_>| operation.f() == "add" && operation.invocation.value.is_nil();
+    let has_no_amount = |operation: &Operation<'_>| operation.f() == "add" && operation.argument().is_nil();
     if inference::is_counter(model) && operations.iter().any(has_no_amount) {
         assumptions.push(Assumption::AddsOne);
     }
@@ -356,12 +303,12 @@ pub(super) fn is_word(result: &Value) -> bool {
 /// Returns a word that one of the culprits returned, although no operation wrote it to that key.
 fn unwritten_word<'h>(operations: &[Operation<'h>], culprit_indices: &BTreeSet<u64>) -> Option<&'h Value> {
     let culprits = operations.iter().filter(|operation| culprit_indices.contains(&operation.index()));
-    let results = culprits.filter_map(|read| Some((&read.invocation.key, &read.completion?.value)));
+    let results = culprits.filter_map(|read| Some((read.key(), &read.completion?.value)));
     let mut words: BTreeSet<_> = results.filter(|(_, result)| is_word(result)).collect();
 
     for operation in operations.iter().filter(|operation| !is_read(operation.f())) {
         let Event { key, value, .. } = operation.invocation;
-        words.remove(&(key, value.as_list().and_then(<[Value]>::last).unwrap_or(value)));
+        words.remove(&(key, value.last_or_self()));
     }
     words.first().map(|(_, word)| *word)
 }
@@ -369,9 +316,9 @@ fn unwritten_word<'h>(operations: &[Operation<'h>], culprit_indices: &BTreeSet<u
 /// Returns the first successful read of each key.
 fn first_reads<'o, 'h>(operations: &'o [Operation<'h>]) -> impl Iterator<Item = &'o Operation<'h>> {
     let mut read_keys = BTreeSet::new();
-    operations.iter().filter(move |operation| {
-        is_read(operation.f()) && operation.is_ok() && read_keys.insert(&operation.invocation.key)
-    })
+    operations
+        .iter()
+        .filter(move |operation| is_read(operation.f()) && operation.is_ok() && read_keys.insert(operation.key()))
 }
 
 /// Returns a scalar that could be the initial value of a register: it was never written to its key, and it was observed
@@ -406,7 +353,7 @@ pub(super) fn unwritten_first_value(events: &dyn Events) -> Option<Value> {
     for span in spans {
         let Event { f, key, value, .. } = span.operation(events, &mut scratch).invocation;
         if !is_read(f) {
-            let written_value = value.as_list().and_then(<[Value]>::last).unwrap_or(value);
+            let written_value = value.last_or_self();
             candidates.remove(&(key.clone(), written_value.clone()));
         }
     }
@@ -434,7 +381,7 @@ pub(super) fn ignored_nil_reads(history: &History) -> Option<Assumption> {
         Some(steps) => steps.iter().any(is_nil_step),
     };
     let (mut nil_count, mut has_write, mut has_nil_after_write) = (0_u64, false, false);
-    let completions = history.events.iter().filter(|event| event.kind == Kind::Ok && event.client_process().is_some());
+    let completions = history.client_events().filter(|event| event.kind == Kind::Ok);
     for event in completions {
         if matches!(&*event.f, "read" | "get" | "txn") && returned_nil(event) {
             nil_count += 1;

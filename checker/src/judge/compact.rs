@@ -2,13 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hashbrown::HashSet;
-
 #[doc(hidden)]
 pub use crate::compat::in_judge_compact::*;
 use crate::facts::FaultProgress;
 use crate::facts::faults::Load;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashSet;
 use crate::history::Events;
 use crate::history::compact::{Cell, CompactHistory, NIL};
 use crate::judge::Judgement;
@@ -87,7 +85,7 @@ impl CompactHistory {
     /// Returns whether a client read a value before any write of that value was invoked. If so, the events may have
     /// been ordered by several clocks.
     pub fn has_read_before_write(&self) -> bool {
-        let mut invoked_writes: HashSet<(Cell, Cell), BuildWordHasher> = HashSet::default();
+        let mut invoked_writes: HashSet<(Cell, Cell)> = HashSet::default();
         (0..self.len()).filter(|position| self.value(*position) != NIL).any(|position| match self.kind(position) {
             Some(Kind::Invoke) => {
                 invoked_writes.insert((self.key(position), self.value(position)));

@@ -8,11 +8,11 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::models::register::CLEAR_OPERATION;
-use crate::{Event, History, Kind, Value};
+use crate::{Event, History, Kind, Operation, Value};
 
 /// Renames every unconditional `delete` to [`CLEAR_OPERATION`].
 pub(super) fn rename_unconditional_deletes(history: Cow<'_, History>) -> Cow<'_, History> {
-    let is_delete = |event: &Event| &*event.f == "delete" && event.client_process().is_some();
+    let is_delete = |event: &Event| &*event.f == "delete" && event.is_client();
     let reports_absence =
         |event: &Event| is_delete(event) && event.kind == Kind::Ok && event.value.as_refused() == Some(&Value::Nil);
     if !history.events.iter().any(is_delete) || history.events.iter().any(reports_absence) {
@@ -22,11 +22,8 @@ pub(super) fn rename_unconditional_deletes(history: Cow<'_, History>) -> Cow<'_,
     let unconditional_positions: Vec<usize> = operations
         .iter()
         .filter(|operation| operation.f() == "delete")
-        .filter(|operation| {
-            !operation.completion.is_some_and(|completion| reports_key_existed(operation.invocation, completion))
-        })
-        .flat_map(|operation| [Some(operation.invoked_at), operation.completed_at])
-        .flatten()
+        .filter(|operation| !reports_key_existed(operation))
+        .flat_map(Operation::positions)
         .collect();
     let (mut history, clear_name) = (history.into_owned(), Arc::<str>::from(CLEAR_OPERATION));
     for position in unconditional_positions {
@@ -36,8 +33,8 @@ pub(super) fn rename_unconditional_deletes(history: Cow<'_, History>) -> Cow<'_,
 }
 
 /// Returns whether the completion of a delete reports that the key existed. An echo of the argument reports nothing.
-fn reports_key_existed(invocation: &Event, completion: &Event) -> bool {
-    completion.kind == Kind::Ok
-        && completion.value != invocation.value
-        && matches!(completion.value, Value::Bool(true) | Value::Int(1..))
+fn reports_key_existed(delete: &Operation<'_>) -> bool {
+    delete.response().is_some_and(|response| {
+        response != delete.argument() && matches!(response, Value::Bool(true) | Value::Int(1..))
+    })
 }

@@ -3,33 +3,23 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use super::registry::EMPTY_START_MODELS;
 use super::results::UpdateResults;
-use super::tuples;
+use super::{MULTI_KEY_MODELS, tuples};
 #[doc(hidden)]
 pub use crate::compat::in_judge_fitting::*;
-use crate::{Actor, History, Kind, Value};
+use crate::{History, Kind, Value};
 
 const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
 const COUNTER_OPS: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
 
-/// The operations of each model that is not in the [`registry`](super::registry). Transactional models are
+/// The models with [`REGISTER_OPS`], in addition to [`MULTI_KEY_MODELS`].
+const REGISTER_MODELS: [&str; 5] = ["register", "cas-register", "independent-register", "claim", "register/sequential"];
+
+/// The operations of each other model that is not in the [`registry`](super::registry). Transactional models are
 /// distinguished by their steps instead.
 const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
-    ("register", REGISTER_OPS),
-    ("cas-register", REGISTER_OPS),
-    ("independent-register", REGISTER_OPS),
-    ("claim", REGISTER_OPS),
-    ("register/sequential", REGISTER_OPS),
-    ("sequential", REGISTER_OPS),
-    ("causal", REGISTER_OPS),
-    ("causal-memory", REGISTER_OPS),
-    ("read-your-writes", REGISTER_OPS),
-    ("monotonic-reads", REGISTER_OPS),
-    ("monotonic-writes", REGISTER_OPS),
-    ("writes-follow-reads", REGISTER_OPS),
     ("kv", &["get", "put", "append"]),
     ("set-lin", &["add", "remove", "read"]),
     ("counter", COUNTER_OPS),
@@ -107,12 +97,21 @@ pub(super) fn returns_value(op_name: &str) -> bool {
 /// Returns every model that is identified by its operation names, along with those names.
 fn all_models() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     let registry_models = EMPTY_START_MODELS.iter().map(|(name, operations, _)| (*name, *operations));
-    MODEL_OPERATIONS.iter().copied().chain(registry_models).filter(|(_, operations)| !operations.is_empty())
+    let register_models = REGISTER_MODELS.into_iter().chain(MULTI_KEY_MODELS).map(|name| (name, REGISTER_OPS));
+    register_models
+        .chain(MODEL_OPERATIONS.iter().copied())
+        .chain(registry_models)
+        .filter(|(_, operations)| !operations.is_empty())
 }
 
 /// Returns the operation in `model_ops` that `op_name` is an alias for, if any.
 fn resolve_alias(model_ops: &[&str], op_name: &str) -> Option<&'static str> {
     ALIASES.into_iter().find(|(alias, name)| *alias == op_name && model_ops.contains(name)).map(|(_, name)| name)
+}
+
+/// Returns whether `op_name` is one of `model_ops`, or an alias of one.
+fn is_supported(model_ops: &[&str], op_name: &str) -> bool {
+    model_ops.contains(&op_name) || resolve_alias(model_ops, op_name).is_some()
 }
 
 /// Returns the history with its operations renamed to the names that `model` uses.
@@ -123,19 +122,16 @@ pub(crate) fn normalize_op_names<'h>(model: &str, history: &'h History) -> Cow<'
 }
 
 fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
-    let is_alias = |f: &str| !operations.contains(&f) && resolve_alias(operations, f).is_some();
-    if !history.client_events().any(|event| is_alias(&event.f)) {
-        return Cow::Borrowed(history);
-    }
-    let mut history = history.clone();
-    for event in &mut history.events {
-        if let (Actor::Process(_), Some(name)) =
-            (&event.process, resolve_alias(operations, &event.f).filter(|_| is_alias(&event.f)))
+    let mut renamed = Cow::Borrowed(history);
+    for (position, event) in history.events.iter().enumerate() {
+        if event.is_client()
+            && !operations.contains(&&*event.f)
+            && let Some(name) = resolve_alias(operations, &event.f)
         {
-            event.f = Arc::from(name);
+            renamed.to_mut().events[position].f = name.into();
         }
     }
-    Cow::Owned(history)
+    renamed
 }
 
 /// A summary of a history's operations and value shapes, used to infer its model.
@@ -204,7 +200,7 @@ impl<'h> HistoryProfile<'h> {
     }
 
     fn uses_only(&self, operations: &[&str]) -> bool {
-        self.op_names.iter().all(|f| operations.contains(f) || resolve_alias(operations, f).is_some())
+        self.op_names.iter().all(|f| is_supported(operations, f))
     }
 
     fn has_only_steps(&self, allowed_steps: &[&str]) -> bool {
@@ -323,7 +319,7 @@ pub fn unrecognized_operation(history: &History) -> Option<&str> {
 
 /// Returns whether any model has the operation `op_name`, under that name or an alias.
 pub(crate) fn is_known_operation(op_name: &str) -> bool {
-    all_models().any(|(_, names)| names.contains(&op_name) || resolve_alias(names, op_name).is_some())
+    all_models().any(|(_, names)| is_supported(names, op_name))
 }
 
 /// Returns whether the updates return the value of a counter. An `add` alone may also return the size of a set.
@@ -356,8 +352,7 @@ pub fn unknown_operation<'h>(model: &str, history: &'h History) -> Option<&'h st
         "rw-register(session)" => &["w", "r"],
         _ => {
             let model_ops = model_operations(model)?;
-            let is_unsupported = |f: &&str| !model_ops.contains(f) && resolve_alias(model_ops, f).is_none();
-            return profile.op_names.into_iter().find(is_unsupported);
+            return profile.op_names.into_iter().find(|f| !is_supported(model_ops, f));
         }
     };
     let unsupported_step = profile.step_names.iter().find(|step| !supported_steps.contains(step)).copied();

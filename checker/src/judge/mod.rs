@@ -35,7 +35,7 @@ use crate::txn::compact_sessions::CompactSessions;
 use crate::txn::register_levels::{levels_with_unwritten_policy, with_initial_as_nil};
 use crate::txn::{self, Model, UnwrittenValuePolicy, predicates};
 use crate::verdict::catch_panic;
-use crate::{Cause, Checker, Event, History, Value, Verdict};
+use crate::{Checker, Event, History, Value, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::in_judge::*;
@@ -45,19 +45,11 @@ pub use assumptions::{Assumption, assumption_warnings};
 pub use interpretation::Interpretation;
 pub use tuples::splits_by_key;
 
-/// The models that are handled in this module, in addition to those in [`linearizable::NAMES`] and [`registry`].
-const OTHER_MODELS: &[&str] = &[
-    "counter",
-    "pn-counter(final reads)",
-    "bank",
-    "register/sequential",
-    "sequential",
-    "causal",
-    "causal-memory",
-    "read-your-writes",
-    "monotonic-reads",
-    "monotonic-writes",
-    "writes-follow-reads",
+/// The models that are not in [`linearizable::NAMES`], [`registry`] or the other lists of this module.
+const OTHER_MODELS: &[&str] = &["counter", "pn-counter(final reads)", "bank", "register/sequential"];
+
+/// The models of transactions.
+const TRANSACTION_MODELS: &[&str] = &[
     "list-append",
     "rw-register",
     "rw-register(session)/read-committed",
@@ -101,10 +93,9 @@ pub struct Judgement {
 
 /// Returns the name of every model that [`judge`] supports.
 pub fn model_names() -> impl Iterator<Item = &'static str> {
-    linearizable::NAMES
-        .iter()
-        .chain(OTHER_MODELS)
-        .copied()
+    [linearizable::NAMES, OTHER_MODELS, &MULTI_KEY_MODELS, TRANSACTION_MODELS]
+        .concat()
+        .into_iter()
         .chain(registry::EMPTY_START_MODELS.iter().map(|(name, ..)| *name))
 }
 
@@ -168,11 +159,11 @@ fn check(model: &str, init: Option<&str>, history: &History, options: Options) -
 /// Returns the history as the checker for `model` sees it. Operations are renamed to the model's names, and
 /// `[key value]` tuples are split if [`splits_by_key`] returns `true`.
 pub fn normalize_for_model<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
-    let normalized_history = inference::normalize_op_names(model, history);
-    if !splits_by_key(model, &normalized_history) {
-        return normalized_history;
+    let history = inference::normalize_op_names(model, history);
+    if !splits_by_key(model, &history) {
+        return history;
     }
-    let tuple_history = normalized_history.into_owned();
+    let tuple_history = history.into_owned();
     Cow::Owned(tuples::split(tuple_history))
 }
 
@@ -181,9 +172,9 @@ pub fn normalize_for_model<'h>(model: &str, history: &'h History) -> Cow<'h, His
 fn downgrade_if_rounded(verdict: Verdict, history: &History) -> Verdict {
     let is_rounded = |value: &Value| matches!(value, Value::Number(number) if is_truncated_number(number));
     match history.events.iter().find(|event| is_rounded(&event.value)).filter(|_| verdict.is_invalid()) {
-        Some(Event { index, value, .. }) => Verdict::Unknown(Cause::Undecided(format!(
+        Some(Event { index, value, .. }) => Verdict::undecided(format!(
             "#{index} contains {value}, a number that a spreadsheet rounded; save the column as text"
-        ))),
+        )),
         None => verdict,
     }
 }
@@ -283,7 +274,7 @@ fn build_checker(model: &str, init: Option<&str>, options: Options) -> Result<Bo
         }
         "bank" => {
             let bank = Bank::from_description(init.unwrap_or_default());
-            Box::new(bank.ok_or_else(|| invalid_initial_error(model, init))?)
+            Box::new(bank.ok_or_else(|| UnknownModel::initial(model, init))?)
         }
         "register/sequential" | "sequential" => Box::new(Sequential { initial: parse_initial()?, limits }),
         "causal" => Box::new(Convergence { initial: parse_initial()?, limits }),
@@ -307,18 +298,14 @@ fn parse_counter_initial(model: &str, init: Option<&str>) -> Result<i64, Unknown
     match linearizable::parse_initial(model, init)? {
         Value::Nil => Ok(0),
         Value::Int(initial) => Ok(initial),
-        _ => Err(invalid_initial_error(model, init)),
+        _ => Err(UnknownModel::initial(model, init)),
     }
 }
 
 /// Returns an error unless `init` is absent or describes an empty object.
 fn require_empty_initial(model: &str, init: Option<&str>) -> Result<(), UnknownModel> {
     let is_empty = matches!(init.unwrap_or_default().trim(), "" | "nil" | "null" | "[]" | "#{}" | "{}");
-    if is_empty { Ok(()) } else { Err(invalid_initial_error(model, init)) }
-}
-
-fn invalid_initial_error(model: &str, init: Option<&str>) -> UnknownModel {
-    UnknownModel::Initial { model: model.to_owned(), init: init.unwrap_or_default().to_owned() }
+    if is_empty { Ok(()) } else { Err(UnknownModel::initial(model, init)) }
 }
 
 /// Splits a transactional model name into the workload, the level name if there is one, and the level to check.
@@ -353,8 +340,8 @@ fn unwritten_value_policy(model: &str, init: Option<&str>) -> UnwrittenValuePoli
 }
 
 fn check_transactions(model: &str, unwritten_policy: UnwrittenValuePolicy, history: &History) -> Option<Judgement> {
-    let for_all_levels = |verdict: &dyn Fn(Model) -> Verdict| -> BTreeMap<&'static str, Verdict> {
-        Model::ALL.iter().map(|isolation_level| (isolation_level.name(), verdict(*isolation_level))).collect_map()
+    let for_all_levels = |verdict: &dyn Fn(Model) -> Verdict| {
+        Model::ALL.iter().map(|level| (level.name(), verdict(*level))).collect_map()
     };
     let (workload, level, required_level) = parse_txn_model(model);
     let required_level = required_level?;
@@ -380,13 +367,8 @@ fn check_transactions(model: &str, unwritten_policy: UnwrittenValuePolicy, histo
             };
             let levels = check_levels(level.is_some());
             let is_already_proven = level.is_some() || levels[&Model::StrictSerializable] == Verdict::VALID;
-            let proven_levels = if is_already_proven { levels.clone() } else { check_levels(true) };
-            let verdict = levels[&required_level].clone();
-            Judgement {
-                verdict,
-                levels: for_all_levels(&|model| levels[&model].clone()),
-                proven: for_all_levels(&|model| proven_levels[&model].clone()),
-            }
+            let proven = if is_already_proven { by_level_name(&levels) } else { by_level_name(&check_levels(true)) };
+            Judgement { verdict: levels[&required_level].clone(), levels: by_level_name(&levels), proven }
         }
         "rw-register(session)" => session_judgement(txn::levels_up_to(history, required_level), required_level)?,
         _ => return None,
@@ -403,14 +385,17 @@ pub fn check_plain_sessions(model: &str, init: Option<&str>, sessions: &CompactS
 }
 
 fn session_judgement(mut levels: BTreeMap<Model, Verdict>, required_level: Model) -> Option<Judgement> {
-    let levels_by_name: BTreeMap<_, _> =
-        levels.iter().map(|(level, verdict)| (level.name(), verdict.clone())).collect_map();
+    let levels_by_name = by_level_name(&levels);
     let mut proven_levels = levels_by_name.clone();
     // In this model, a snapshot respects the order of its process, so it includes everything that happened before.
     if levels.get(&Model::SnapshotIsolation) == Some(&Verdict::VALID) {
         proven_levels.remove(Model::Causal.name());
     }
     Some(Judgement { verdict: levels.remove(&required_level)?, levels: levels_by_name, proven: proven_levels })
+}
+
+fn by_level_name(levels: &BTreeMap<Model, Verdict>) -> BTreeMap<&'static str, Verdict> {
+    levels.iter().map(|(level, verdict)| (level.name(), verdict.clone())).collect_map()
 }
 
 #[cfg(test)]

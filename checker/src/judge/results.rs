@@ -68,9 +68,8 @@ impl<'h> UpdateResults<'h> {
 
 /// Replaces the 0 that an `acquire` returned with `false`, if the other acquires returned 1, like Redis's `SETNX`.
 pub(super) fn convert_acquire_flags(history: &mut Cow<'_, History>) {
-    let is_acquired = |event: &crate::Event| event.kind == Kind::Ok && &*event.f == "acquire";
-    let results: BTreeSet<&Value> =
-        history.events.iter().filter(|event| is_acquired(event)).map(|event| &event.value).collect();
+    let acquisitions = history.events.iter().filter(|event| event.kind == Kind::Ok && &*event.f == "acquire");
+    let results: BTreeSet<&Value> = acquisitions.map(|event| &event.value).collect();
     if results != BTreeSet::from([&Value::Int(0), &Value::Int(1)]) {
         return;
     }

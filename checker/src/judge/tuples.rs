@@ -85,5 +85,5 @@ fn as_cas_triple(event: &Event) -> Option<&[Value; 3]> {
 }
 
 pub(super) fn invocations(history: &History) -> impl Iterator<Item = &Event> {
-    history.events.iter().filter(|event| event.kind == Kind::Invoke && event.client_process().is_some())
+    history.client_events().filter(|event| event.kind == Kind::Invoke)
 }

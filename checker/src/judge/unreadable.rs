@@ -10,7 +10,7 @@ use super::{Judgement, tuples};
 use crate::excerpt::truncate_for_display;
 use crate::models::register::CLEAR_OPERATION;
 use crate::objects::counter::update_amount;
-use crate::{Cause, Event, History, Operation, Outcome, Value, Verdict};
+use crate::{Event, History, Operation, Outcome, Value, Verdict};
 
 /// The operations of a history that a model cannot parse.
 pub(super) struct Unreadable {
@@ -34,7 +34,7 @@ impl Unreadable {
     pub(super) fn find(model: &str, history: &History, is_split: bool) -> Option<Unreadable> {
         let operations = operations_or_invocations(history);
         let names = operation_names(model);
-        let needs_key = is_split && operations.iter().any(|operation| !operation.invocation.key.is_nil());
+        let needs_key = is_split && operations.iter().any(|operation| !operation.key().is_nil());
         // An element is only lost if the last read lacks it, so an earlier read that cannot be parsed changes nothing.
         let final_set_reads = if model == "set-full" { last_reads(&operations) } else { BTreeSet::new() };
 
@@ -73,9 +73,8 @@ impl Unreadable {
             return History::default();
         }
         let operations = history.operations().unwrap_or_default();
-        let unaffected = operations.iter().filter(|operation| !self.keys.contains(&operation.invocation.key));
-        let positions: BTreeSet<usize> =
-            unaffected.flat_map(|operation| [Some(operation.invoked_at), operation.completed_at]).flatten().collect();
+        let unaffected = operations.iter().filter(|operation| !self.keys.contains(operation.key()));
+        let positions: BTreeSet<usize> = unaffected.flat_map(Operation::positions).collect();
         History { events: positions.into_iter().map(|position| history.events[position].clone()).collect() }
     }
 
@@ -84,7 +83,7 @@ impl Unreadable {
         let Judgement { verdict, levels, proven } = judgement;
         for verdict in levels.values_mut().chain(proven.values_mut()).chain([verdict]) {
             if !verdict.is_invalid() {
-                *verdict = Verdict::Unknown(Cause::Undecided(self.reason.clone()));
+                *verdict = Verdict::undecided(&self.reason);
             }
         }
     }
@@ -99,10 +98,7 @@ impl Problem<'_> {
                 format!("#{index}: the model has no operation `{f}`; its operations are {}", names.join(", "))
             }
             Problem::Shape(value, expected) => {
-                format!(
-                    "#{index}: `{f}` has the value {}; expected {expected}",
-                    truncate_for_display(&value.to_string())
-                )
+                format!("#{index}: `{f}` has the value {}; expected {expected}", truncate_for_display(value))
             }
         }
     }
@@ -143,11 +139,8 @@ fn is_known_name(names: &[&str], f: &str) -> bool {
 
 /// Returns a problem with a value that the checker of `model` would skip or misread.
 fn shape_problem<'h>(model: &str, operation: &Operation<'h>) -> Option<Problem<'h>> {
-    let argument = &operation.invocation.value;
-    let result = match operation.outcome() {
-        Outcome::Ok(result) if result.as_refused().is_none() => Some(result),
-        _ => None,
-    };
+    let argument = operation.argument();
+    let result = operation.accepted_response();
     let expect = |value: &'h Value, is_valid: bool, shape| (!is_valid).then_some(Problem::Shape(value, shape));
     let workload = model.split(['/', '(']).next().unwrap_or(model);
 
@@ -195,7 +188,7 @@ fn is_list_or_nil(value: &Value) -> bool {
 fn last_reads(operations: &[Operation<'_>]) -> BTreeSet<usize> {
     let mut last_reads = BTreeMap::new();
     for read in operations.iter().filter(|operation| is_read(operation.f()) && may_matter(operation)) {
-        last_reads.insert(&read.invocation.key, read.invoked_at);
+        last_reads.insert(read.key(), read.invoked_at);
     }
     last_reads.into_values().collect()
 }

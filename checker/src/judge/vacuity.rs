@@ -42,8 +42,8 @@ pub(super) fn find_shortfall(interpretation: &Interpretation<'_>, facts: &Facts<
 fn reads_written_key(operations: &[Operation<'_>], has_steps: bool) -> bool {
     let mut first_writes: BTreeMap<&Value, usize> = BTreeMap::new();
     for write in operations.iter().filter(|operation| operation.outcome() != Outcome::Fail) {
-        let steps = WRITE_STEPS.into_iter().flat_map(|name| transaction_steps(&write.invocation.value, name));
-        let own_key = (!has_steps && VALUE_WRITES.contains(&write.f())).then_some(&write.invocation.key);
+        let steps = WRITE_STEPS.into_iter().flat_map(|name| transaction_steps(write.argument(), name));
+        let own_key = (!has_steps && VALUE_WRITES.contains(&write.f())).then_some(write.key());
         for key in steps.map(|(key, _)| key).chain(own_key) {
             first_writes.entry(key).or_insert(write.invoked_at);
         }
@@ -62,7 +62,7 @@ fn reads_written_key(operations: &[Operation<'_>], has_steps: bool) -> bool {
                     .any(|(key, _)| is_written(key));
         }
 
-        let key = &read.invocation.key;
+        let key = read.key();
         !BLIND_WRITES.contains(&read.f()) && (is_written(key) || key.is_nil() && first_writes.values().any(is_earlier))
     })
 }
@@ -75,7 +75,7 @@ fn missing_writes(
 ) -> Option<&'static str> {
     let is_counter = inference::is_counter(interpretation.model);
     let writes_value = |operation: &Operation<'_>| {
-        let argument = &operation.invocation.value;
+        let argument = operation.argument();
         if has_steps {
             let completed_steps = operation.completion.map_or(&Value::Nil, |completion| &completion.value);
             return [argument, completed_steps]
@@ -89,7 +89,7 @@ fn missing_writes(
         }
     };
     let mut writes = operations.iter().filter(|operation| writes_value(operation));
-    if writes.clone().any(|write| matches!(write.outcome(), Outcome::Ok(result) if result.as_refused().is_none())) {
+    if writes.clone().any(|write| write.accepted_response().is_some()) {
         return None;
     }
 

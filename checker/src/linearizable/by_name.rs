@@ -47,6 +47,13 @@ pub enum UnknownModel {
     },
 }
 
+impl UnknownModel {
+    /// Creates the error for an initial value that `model` does not accept.
+    pub(crate) fn initial(model: &str, init: Option<&str>) -> UnknownModel {
+        UnknownModel::Initial { model: model.to_owned(), init: init.unwrap_or_default().to_owned() }
+    }
+}
+
 /// The model names that [`by_name`] accepts.
 pub const NAMES: &[&str] = &[
     "register",
@@ -71,8 +78,7 @@ pub const NAMES: &[&str] = &[
 /// `init` is the initial value in its published form, such as `nil`, `0`, `"A"` or `{:x 0 :y 0}`, optionally followed
 /// by ` per key`. If `init` is `None`, the object starts empty.
 pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<dyn Checker>, UnknownModel> {
-    let invalid_initial_error =
-        || UnknownModel::Initial { model: name.to_owned(), init: init.unwrap_or_default().to_owned() };
+    let invalid_initial_error = || UnknownModel::initial(name, init);
     let init = init.map_or("", |init| init.trim().trim_end_matches("per key").trim());
     Ok(match name {
         "register" | "cas-register" | "independent-register" | "claim" => {
@@ -136,8 +142,7 @@ fn boxed_checker<S: Specification<Model: 'static> + 'static>(specification: S, o
 
 /// Parses the initial value of a register in the same way as [`by_name`], for use with any consistency model.
 pub(crate) fn parse_initial(model: &str, init: Option<&str>) -> Result<Value, UnknownModel> {
-    let text = init.unwrap_or_default();
-    parse_scalar(text.trim()).ok_or_else(|| UnknownModel::Initial { model: model.to_owned(), init: text.to_owned() })
+    parse_scalar(init.unwrap_or_default().trim()).ok_or_else(|| UnknownModel::initial(model, init))
 }
 
 /// Parses an integer, a string, a boolean or nil.
@@ -160,11 +165,13 @@ fn parse_scalar_map(text: &str) -> Option<BTreeMap<Value, Value>> {
     if text.is_empty() {
         return Some(BTreeMap::new());
     }
+    split_map(text)?.iter().map(|[name, value]| Some((parse_scalar(name)?, parse_scalar(value)?))).collect()
+}
+
+/// Splits a flat map such as `{:x 0, :y 1}` into its keys and values.
+pub(crate) fn split_map(text: &str) -> Option<Vec<[&str; 2]>> {
     let map_body = text.strip_prefix('{')?.strip_suffix('}')?;
     let tokens: Vec<&str> = map_body.split([' ', ',']).filter(|token| !token.is_empty()).collect();
     let (pairs, rest) = tokens.as_chunks::<2>();
-    if !rest.is_empty() {
-        return None;
-    }
-    pairs.iter().map(|[name, value]| Some((parse_scalar(name)?, parse_scalar(value)?))).collect()
+    rest.is_empty().then(|| pairs.to_vec())
 }

@@ -1,5 +1,6 @@
 //! Decodes the operations of a history into calls, which are the input to a model.
 
+use crate::Operation;
 use crate::history::OperationScratch;
 use crate::models::{Call, Model, PENDING, Specification, Undecodable};
 
@@ -35,13 +36,20 @@ pub(crate) fn decode_calls_where<S: Specification>(
         if ret_value.is_none() && S::Model::is_read(&op, None) {
             continue;
         }
-        let returned_at = if ret_value.is_some() {
-            operation.completed_at.map_or(PENDING, |position| position as u64)
-        } else {
-            PENDING
-        };
-        let (index, process) = (operation.index(), operation.process());
-        calls.push(Call { index, process, call: operation.invoked_at as u64, ret: returned_at, op, ret_value });
+        calls.push(new_call(&operation, op, ret_value));
     }
     Ok(calls)
+}
+
+/// Creates the call for `operation`. It is pending unless it has a result.
+pub(super) fn new_call<Op, Ret>(operation: &Operation<'_>, op: Op, ret_value: Option<Ret>) -> Call<Op, Ret> {
+    let ret = operation.completed_at.filter(|_| ret_value.is_some()).map_or(PENDING, |position| position as u64);
+    Call {
+        index: operation.index(),
+        process: operation.process(),
+        call: operation.invoked_at as u64,
+        ret,
+        op,
+        ret_value,
+    }
 }

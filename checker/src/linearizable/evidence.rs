@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use super::call::DecodedCalls;
 use super::general::{self, DeadEnd, SearchResult};
-use crate::Evidence;
 use crate::limits::{Budget, Limits};
 use crate::models::{Call, Calls, Model, PENDING, Specification};
+use crate::{Evidence, Value};
 
 /// The maximum number of searches in one minimization.
 const MAX_ATTEMPTS: usize = 2_000;
@@ -191,9 +191,7 @@ fn describe_violation<S: Specification>(
     if culprit_is_read && calls.len() == 1 {
         return never_written_evidence(culprit, &describe_call(culprit), S::Model::is_read(&culprit.op, None));
     }
-    let mut legal_results: Vec<String> = dead_end.states.iter().map(|state| state.legal(&culprit.op)).collect();
-    legal_results.sort();
-    legal_results.dedup();
+    let legal = crate::sort::unique(dead_end.states.iter().map(|state| state.legal(&culprit.op)));
     let mut steps: Vec<String> = if calls.len() > MAX_LISTED_OPS {
         vec![format!("{} operations are involved, too many to list", calls.len())]
     } else {
@@ -211,7 +209,7 @@ fn describe_violation<S: Specification>(
         operations: calls.iter().map(|call| call.index).collect(),
         steps,
         culprit: Some(culprit.index),
-        legal: legal_results,
+        legal,
         key: String::new(),
     }
 }
@@ -224,12 +222,9 @@ fn never_written_evidence<Op, Ret>(read: &Call<Op, Ret>, description: &str, is_r
         "is a refusal that no earlier write explains"
     };
     Evidence {
-        anomaly: "never-written".to_owned(),
         summary: format!("#{} ({description}) {reason}", read.index),
-        operations: vec![read.index],
         steps: vec![format!("#{}: {description}, which {reason}", read.index)],
-        culprit: Some(read.index),
-        ..Evidence::default()
+        ..Evidence::new("never-written", &Value::Nil, [read.index])
     }
 }
 

@@ -13,11 +13,9 @@
 //!
 //! The search uses an explicit stack instead of recursion.
 
-use hashbrown::HashMap;
-
-use super::visited::{InsertResult, StateTable, VisitedSet};
+use super::visited::{StateTable, VisitedSet};
 use crate::Cause;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 use crate::history::compact::to_u32;
 use crate::limits::Budget;
 use crate::models::{Call, Calls, Model};
@@ -62,8 +60,8 @@ pub(crate) fn search_with_effort_limit<M: Model>(
     budget: &Budget,
     remaining_effort: &mut u64,
 ) -> SearchResult<M> {
-    let completed_calls: Vec<u32> = positions_where(calls.len(), |i| !calls[i].is_pending());
-    let pending_calls: Vec<u32> = positions_where(calls.len(), |i| calls[i].is_pending() && !is_skippable[i]);
+    let completed_calls = positions_where(calls.len(), |i| !calls[i].is_pending());
+    let pending_calls = positions_where(calls.len(), |i| calls[i].is_pending() && !is_skippable[i]);
     let mut search = Search::new(initial, calls, completed_calls, pending_calls);
     let result = search.run(budget, *remaining_effort);
     *remaining_effort = remaining_effort.saturating_sub(search.effort_spent);
@@ -136,13 +134,13 @@ struct Search<'c, M: Model> {
 impl<'c, M: Model> Search<'c, M> {
     fn new(initial: &M, calls: &'c Calls<M>, completed_calls: Vec<u32>, pending_calls: Vec<u32>) -> Search<'c, M> {
         let sentinel = to_u32(completed_calls.len());
-        let mut last_by_op: HashMap<&M::Op, u32, BuildWordHasher> = HashMap::default();
-        let prev_equal = (0..to_u32(pending_calls.len()))
+        let mut last_by_op: HashMap<&M::Op, u32> = HashMap::default();
+        let prev_equal_pending = (0..to_u32(pending_calls.len()))
             .map(|p| last_by_op.insert(&calls[pending_calls[p as usize] as usize].op, p).unwrap_or(NONE))
             .collect();
         Search {
             calls,
-            prev_equal_pending: prev_equal,
+            prev_equal_pending,
             linearized_pending_bits: vec![0; pending_calls.len().div_ceil(32)],
             next: (1..=sentinel).chain([0]).collect(),
             prev: [sentinel].into_iter().chain(0..sentinel).collect(),
@@ -185,8 +183,7 @@ impl<'c, M: Model> Search<'c, M> {
             self.record_progress();
             self.encode_config_key();
             let mut resume_after = match self.visited.insert(&self.config_key, &self.states, &budget.limits) {
-                Ok(InsertResult::New) => Some(self.sentinel()),
-                Ok(InsertResult::AlreadyVisited) => None,
+                Ok(is_new) => is_new.then(|| self.sentinel()),
                 Err(cause) => return SearchResult::Unknown(cause),
             };
             loop {
@@ -217,7 +214,7 @@ impl<'c, M: Model> Search<'c, M> {
             return None;
         }
         self.next_time_check = self.effort_spent + TIME_CHECK_INTERVAL;
-        budget.time_limit_cause()
+        budget.check_deadline().err()
     }
 
     /// Linearizes every read that is legal in the current state, and updates `earliest_return_time`.

@@ -12,11 +12,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use hashbrown::HashMap;
-
 use super::{Call, Decision};
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 use crate::models::set::SetOp;
 
 type SetCall = Call<SetOp, Option<Arc<BTreeSet<Value>>>>;
@@ -29,7 +27,7 @@ type Slots = Vec<(usize, usize)>;
 
 /// Decides whether `calls` are linearizable. Returns `None` if an element is added more than once.
 pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
-    let mut adds: HashMap<&Value, usize, BuildWordHasher> = HashMap::default();
+    let mut adds: HashMap<&Value, usize> = HashMap::default();
     let mut reads: Vec<SetRead<'_>> = Vec::new();
     for (position, call) in calls.iter().enumerate() {
         match (&call.op, &call.ret_value) {
@@ -72,7 +70,7 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
 /// Assigns calls to slots. On failure, returns the anomaly's name and the calls that contradict each other.
 fn assign_slots<'c>(
     calls: &[SetCall],
-    adds: &HashMap<&'c Value, usize, BuildWordHasher>,
+    adds: &HashMap<&'c Value, usize>,
     reads: &[SetRead<'c>],
 ) -> Result<Slots, (&'static str, Vec<usize>)> {
     let mut slots = Vec::with_capacity(calls.len());

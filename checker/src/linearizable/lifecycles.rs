@@ -2,14 +2,12 @@
 //! this data, and both require that each value is inserted once.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-
-use hashbrown::HashMap;
 
 use super::{Call, Decision};
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 
 /// The effect of a call on the contents of the queue or stack.
 pub(crate) enum Effect<'a> {
@@ -59,6 +57,14 @@ pub(crate) fn group_by_value<O, R>(calls: &[Call<O, R>], effect_of: fn(&Call<O, 
     calls_by_value.into_values().collect()
 }
 
+/// Returns the values that completed calls removed.
+pub(crate) fn removed_values<O, R>(calls: &[Call<O, R>], effect_of: fn(&Call<O, R>) -> Effect<'_>) -> BTreeSet<&Value> {
+    calls
+        .iter()
+        .filter_map(|call| if let Effect::Remove(value) = effect_of(call) { Some(value) } else { None })
+        .collect()
+}
+
 /// Returns the calls of a small set of values whose intervals together cover `span`. Each entry of `presences` has an
 /// interval and the value's calls. The entries must be sorted by the start of the interval.
 pub(super) fn covering_calls<T: Copy + Ord>(
@@ -84,7 +90,7 @@ impl Lifecycles {
         effect_of: impl Fn(&Call<O, R>) -> Effect<'_>,
     ) -> Option<Lifecycles> {
         let mut lifecycles = Lifecycles::default();
-        let mut value_indices: HashMap<&Value, usize, BuildWordHasher> = HashMap::default();
+        let mut value_indices: HashMap<&Value, usize> = HashMap::default();
         for (position, call) in calls.iter().enumerate() {
             let effect = effect_of(call);
             let (Effect::Insert(value) | Effect::Remove(value)) = effect else {

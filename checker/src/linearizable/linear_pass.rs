@@ -107,7 +107,7 @@ fn micro_ops(call: &dyn Any) -> Vec<MicroOp> {
         // A create also succeeds if it finds its own value.
         let is_certain = ret.is_some() && !matches!((op, ret), (RegisterOp::Create(_), Some(RegisterRet::Done)));
         let read = MicroOp::Read(Value::Nil, op.observed_value(ret).filter(|_| is_certain).cloned());
-        let written_value = op.written_value().filter(|_| !Register::is_read(op, ret));
+        let written_value = op.stored_value(ret);
         return [read]
             .into_iter()
             .chain(written_value.map(|value| MicroOp::Write(Value::Nil, value.clone())))

@@ -53,8 +53,8 @@ use crate::limits::Budget;
 use crate::models::{Calls, KnownObject, Specification, Undecodable};
 use crate::{Cause, Checker, CompactHistory, Evidence, History, Operation, Verdict};
 
-pub(crate) use by_name::parse_initial;
 pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, claim, register};
+pub(crate) use by_name::{parse_initial, split_map};
 
 #[doc(hidden)]
 pub use crate::limits::Limits;
@@ -122,7 +122,7 @@ enum Disagreement {
 impl Disagreement {
     /// [`Cause`] is released and exhaustive, so a disagreement cannot be one of its variants.
     fn to_verdict(self) -> Verdict {
-        Verdict::Unknown(Cause::Undecided(format!("the engines disagree: {self}")))
+        Verdict::undecided(format!("the engines disagree: {self}"))
     }
 }
 
@@ -165,7 +165,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
             Engine::Porcupine | Engine::Both => {
                 let why = "this build does not include porcupine-rs; enable the `porcupine` feature, or choose \
                      another engine";
-                ObjectResult { verdict: Verdict::Unknown(Cause::Undecided(why.to_owned())), is_nonvacuous: true }
+                ObjectResult { verdict: Verdict::undecided(why), is_nonvacuous: true }
             }
         };
         if let Verdict::Invalid(evidence_list) = &mut result.verdict {
@@ -197,7 +197,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         };
         self.specification.classify(operations, evidence).or_else(|| {
             Some(Finding::from_rendered_evidence(
-                Box::new(NoValidOrder::from_evidence(operations, evidence, &describe_op)?),
+                NoValidOrder::from_evidence(operations, evidence, &describe_op)?,
                 evidence.clone(),
             ))
         })
@@ -208,7 +208,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
-        if let Some(cause) = budget.memory_limit_cause(near_linear::memory_bytes(object_history.pairs.len())) {
+        if let Err(cause) = budget.check_memory(near_linear::memory_bytes(object_history.pairs.len())) {
             return Ok(ObjectResult { verdict: Verdict::Unknown(cause), is_nonvacuous: true });
         }
         let Some(object_steps) = register_steps::register_steps(&self.specification, object_history)? else {
@@ -218,14 +218,14 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         match near_linear::decide(&object_steps.steps, object_steps.value_count) {
             ZoneResult::NotUnique => self.check_decoded_calls(object_history, budget),
             ZoneResult::Linearizable => Ok(ObjectResult { verdict: Verdict::VALID, is_nonvacuous }),
-            ZoneResult::NotLinearizable(violation, steps) => {
+            ZoneResult::NotLinearizable(anomaly, steps) => {
                 let steps = near_linear::with_writers(&object_steps.steps, object_steps.value_count, &steps);
                 let invoked_at = |&step_index: &u32| object_steps.steps[step_index as usize].invoked_at as usize - 1;
                 let positions: Vec<usize> = steps.iter().map(invoked_at).collect();
                 drop(object_steps);
                 let is_suspect = |position| positions.binary_search(&position).is_ok();
                 let suspect_calls = call::decode_calls_where(&self.specification, object_history, &is_suspect)?;
-                let verdict = self.explain_suspects(object_history, &suspect_calls, violation.name(), budget)?;
+                let verdict = self.explain_suspects(object_history, &suspect_calls, anomaly, budget)?;
                 Ok(ObjectResult { verdict, is_nonvacuous })
             }
         }
@@ -289,9 +289,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
-        if let Some(cause) =
-            budget.memory_limit_cause(general::min_memory_bytes::<S::Model>(object_history.pairs.len()))
-        {
+        if let Err(cause) = budget.check_memory(general::min_memory_bytes::<S::Model>(object_history.pairs.len())) {
             return Ok(ObjectResult { verdict: Verdict::Unknown(cause), is_nonvacuous: true });
         }
         let calls = call::decode_calls(&self.specification, object_history)?;
@@ -339,7 +337,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     ) -> Option<Verdict> {
         let result = match self.check_with_configured_engine(object_history, budget) {
             Ok(result) => result,
-            Err(error) => return Some(Verdict::Unknown(Cause::Undecided(error.to_string()))),
+            Err(error) => return Some(Verdict::undecided(error.to_string())),
         };
         if result.is_nonvacuous && !is_nonvacuous.load(Ordering::Relaxed) {
             is_nonvacuous.store(true, Ordering::Relaxed);
@@ -411,10 +409,7 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
 impl<S: Specification<Model: 'static>> Linearizable<S> {
     fn check_events(&self, events: &dyn Events) -> Verdict {
         let budget = Budget::start(self.limits);
-        let split = match SplitHistory::new(events, &self.specification, &budget) {
-            Ok(split) => split,
-            Err(verdict) => return verdict,
-        };
+        let split = try_verdict!(SplitHistory::new(events, &self.specification, &budget));
         check_objects(split.len(), &budget, &|index, budget, is_nonvacuous| {
             self.check_object(&split.object_history(index), budget, is_nonvacuous)
         })
@@ -493,7 +488,7 @@ mod tests {
         let history = crate::history::notation::parse_history("0 invoke write x=1\n0 ok write x=1\n");
         for engine in [Engine::Porcupine, Engine::Both] {
             let verdict = register().engine(engine).check(&history);
-            let Verdict::Unknown(Cause::Undecided(why)) = &verdict else { panic!("{verdict:?}") };
+            let Verdict::Unknown(crate::Cause::Undecided(why)) = &verdict else { panic!("{verdict:?}") };
             assert!(why.contains("`porcupine` feature"), "{why}");
         }
     }

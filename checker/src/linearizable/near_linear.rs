@@ -41,35 +41,10 @@ pub(crate) struct Step {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ZoneResult {
     Linearizable,
-    /// The listed calls contradict each other.
-    NotLinearizable(ZoneViolation, Vec<u32>),
+    /// The listed calls contradict each other. The string is the name of the anomaly.
+    NotLinearizable(&'static str, Vec<u32>),
     /// A value is written more than once, so the zone check does not apply.
     NotUnique,
-}
-
-/// The kind of violation that the zone check found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ZoneViolation {
-    /// A call observed a value that was never written.
-    NeverWritten,
-    /// A call observed a value before the write of that value was invoked.
-    ReadBeforeWrite,
-    /// Two compare-and-set operations succeeded with the same expected value.
-    TwoSuccessors,
-    /// Two clusters must each precede the other.
-    Conflict,
-}
-
-impl ZoneViolation {
-    /// Returns the anomaly name used in the evidence.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            ZoneViolation::NeverWritten => "never-written",
-            ZoneViolation::ReadBeforeWrite => "read-before-write",
-            ZoneViolation::TwoSuccessors => "lost-update",
-            ZoneViolation::Conflict => "stale-read",
-        }
-    }
 }
 
 /// A summary of the calls that wrote or observed one value.
@@ -125,21 +100,19 @@ pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
         let cluster = &mut clusters[step.observed_id as usize];
         if step.observed_id != INITIAL {
             if cluster.writer == NONE {
-                return ZoneResult::NotLinearizable(ZoneViolation::NeverWritten, vec![position]);
+                return ZoneResult::NotLinearizable("never-written", vec![position]);
             }
             if step.returned_at < steps[cluster.writer as usize].invoked_at {
-                return ZoneResult::NotLinearizable(ZoneViolation::ReadBeforeWrite, vec![cluster.writer, position]);
+                return ZoneResult::NotLinearizable("read-before-write", vec![cluster.writer, position]);
             }
         }
         if step.written_id == NONE {
             cluster.add(position, step.invoked_at, step.returned_at);
         } else {
             has_cas = true;
+            // Two compare-and-set operations cannot succeed with the same expected value.
             if cluster.successor != NONE {
-                return ZoneResult::NotLinearizable(
-                    ZoneViolation::TwoSuccessors,
-                    with_writer(cluster, [cluster.successor, position]),
-                );
+                return ZoneResult::NotLinearizable("lost-update", with_writer(cluster, [cluster.successor, position]));
             }
             cluster.successor = position;
         }
@@ -246,19 +219,10 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
         }
         clusters[root] = Cluster { successor: NONE, ..merged_cluster };
     }
-    let cycle_member = clusters.iter().find(|cluster| is_link(cluster));
-    match cycle_member {
-        None => Ok(()),
-        Some(cluster) => {
-            let mut calls = vec![cluster.writer];
-            let mut observed_id = steps[cluster.writer as usize].observed_id;
-            while clusters[observed_id as usize].writer != cluster.writer {
-                calls.push(clusters[observed_id as usize].writer);
-                observed_id = steps[clusters[observed_id as usize].writer as usize].observed_id;
-            }
-            Err(conflict(calls))
-        }
-    }
+    let Some(cycle_member) = clusters.iter().find(|cluster| is_link(cluster)) else { return Ok(()) };
+    let source_of = |cas: u32| clusters[steps[cas as usize].observed_id as usize].writer;
+    let next_in_cycle = |cas: &u32| Some(source_of(*cas)).filter(|source| *source != cycle_member.writer);
+    Err(conflict(std::iter::successors(Some(cycle_member.writer), next_in_cycle)))
 }
 
 /// Returns `calls` plus, transitively, the writers of the values that they observed. Without those writers, the calls
@@ -269,11 +233,9 @@ pub(crate) fn with_writers(steps: &[Step], value_count: usize, calls: &[u32]) ->
     let mut next_index = 0;
     while next_index < calls.len() {
         let observed_id = steps[calls[next_index] as usize].observed_id;
-        if observed_id != NONE
-            && clusters[observed_id as usize].writer != NONE
-            && !calls.contains(&clusters[observed_id as usize].writer)
-        {
-            calls.push(clusters[observed_id as usize].writer);
+        let writer = if observed_id == NONE { NONE } else { clusters[observed_id as usize].writer };
+        if writer != NONE && !calls.contains(&writer) {
+            calls.push(writer);
         }
         next_index += 1;
     }
@@ -281,14 +243,11 @@ pub(crate) fn with_writers(steps: &[Step], value_count: usize, calls: &[u32]) ->
 }
 
 fn conflict(calls: impl IntoIterator<Item = u32>) -> ZoneResult {
-    ZoneResult::NotLinearizable(ZoneViolation::Conflict, sorted_unique(calls))
+    ZoneResult::NotLinearizable("stale-read", sorted_unique(calls))
 }
 
 fn sorted_unique(calls: impl IntoIterator<Item = u32>) -> Vec<u32> {
-    let mut calls: Vec<u32> = calls.into_iter().filter(|&call| call != NONE).collect();
-    calls.sort_unstable();
-    calls.dedup();
-    calls
+    crate::sort::unique(calls.into_iter().filter(|&call| call != NONE))
 }
 
 /// Searches for two clusters that must each precede the other.

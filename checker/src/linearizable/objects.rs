@@ -1,18 +1,16 @@
 //! Assigns a number to each object (key) of a history.
 
-use hashbrown::HashMap;
-
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 use crate::history::compact::to_u32;
 
 /// Assigns IDs to the objects of a history, in order of first appearance.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct ObjectIds {
-    ids: HashMap<Value, u32, BuildWordHasher>,
+    ids: HashMap<Value, u32>,
     /// A cache of IDs, keyed by the address of the key's text. Events on one object usually share that allocation, and
     /// comparing addresses avoids loading the text.
-    ids_by_address: HashMap<usize, u32, BuildWordHasher>,
+    ids_by_address: HashMap<usize, u32>,
     /// The key of each object, indexed by object ID.
     pub(super) keys: Vec<Value>,
     /// The object ID of each pair. This stays empty while there is only one object.

@@ -135,10 +135,8 @@ fn collect_pairs(
     let (mut open_operations, mut scratch) = (OpenOperations::default(), OperationScratch::default());
     let mut has_failures = false;
     for event_pos in 0..events.event_count() {
-        if event_pos % TIME_CHECK_INTERVAL == 0
-            && let Some(cause) = budget.time_limit_cause()
-        {
-            return Err(Verdict::Unknown(cause));
+        if event_pos % TIME_CHECK_INTERVAL == 0 {
+            budget.check_deadline()?;
         }
         let Some((process, kind)) = events.process_and_kind(event_pos) else { continue };
         let event_index = || events.index(event_pos);

@@ -48,7 +48,7 @@ impl StepCounter {
         } else if steps.saturating_mul(self.bytes_per_step) > bytes {
             Some(Cause::Memory(bytes))
         } else if steps.is_multiple_of(STEPS_PER_CLOCK_READ) {
-            self.budget.time_limit_cause()
+            self.budget.check_deadline().err()
         } else {
             None
         };

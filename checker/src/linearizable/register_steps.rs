@@ -1,13 +1,11 @@
 //! Converts the operations on one object to the steps that the near-linear engine checks.
 
-use hashbrown::HashMap;
-
 use super::near_linear::{INITIAL, NO_RETURN, NONE, Step};
 use super::pair::Pair;
 use super::split::ObjectHistory;
 use super::value_ids::{UNDECODED, ValueIds};
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 use crate::history::OperationScratch;
 use crate::models::{Model, Specification, Undecodable};
 
@@ -26,21 +24,19 @@ struct LocalIds<'s> {
     /// Local IDs, indexed by small global IDs. Zero means that no local ID is assigned yet.
     dense_ids: Vec<u32>,
     /// The local IDs for the global IDs that are too large to index `dense_ids`.
-    sparse_ids: HashMap<u32, u32, BuildWordHasher>,
+    sparse_ids: HashMap<u32, u32>,
     /// Local IDs of values that first appeared during decoding and have no global ID.
-    decoded_ids: HashMap<Value, u32, BuildWordHasher>,
+    decoded_ids: HashMap<Value, u32>,
     id_count: u32,
 }
 
 impl<'s> LocalIds<'s> {
     fn new(object_history: &ObjectHistory<'s>) -> LocalIds<'s> {
-        let dense = vec![0; 2 * object_history.pairs.len() + 2];
-        let (sparse, decoded_ids) = (HashMap::default(), HashMap::default());
         LocalIds {
             global_ids: object_history.value_ids,
-            dense_ids: dense,
-            sparse_ids: sparse,
-            decoded_ids,
+            dense_ids: vec![0; 2 * object_history.pairs.len() + 2],
+            sparse_ids: HashMap::default(),
+            decoded_ids: HashMap::default(),
             id_count: INITIAL + 1,
         }
     }

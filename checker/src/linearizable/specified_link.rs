@@ -2,12 +2,12 @@
 
 use porcupine_rs::Model as _;
 
-use super::call::DecodedCalls;
+use super::call::{DecodedCalls, new_call};
 use super::split::ObjectHistory;
 use crate::Outcome;
 use crate::history::OperationScratch;
+use crate::models::Model;
 use crate::models::link::LinkKind;
-use crate::models::{Call, Model, PENDING};
 use crate::specification::decode::{self, Readings};
 use crate::specification::is_quiet;
 use crate::specification::shortener::{Link, Request, Shortener};
@@ -42,18 +42,11 @@ pub(super) fn decode_calls(kind: LinkKind, object: &ObjectHistory<'_>) -> Option
             continue;
         }
 
-        let returned_at = operation.completed_at.filter(|_| operation.outcome() != Outcome::Info);
-        calls.push(Call {
-            index: operation.index(),
-            process: operation.process(),
-            call: operation.invoked_at as u64,
-            ret: returned_at.map_or(PENDING, |position| position as u64),
-            op: match kind {
-                LinkKind::Link => decode::link_operation(&operation)?,
-                LinkKind::Register => decode::register_operation(&operation)?,
-            },
-            ret_value: returned_at.map(drop),
-        });
+        let readings = match kind {
+            LinkKind::Link => decode::link_operation(&operation)?,
+            LinkKind::Register => decode::register_operation(&operation)?,
+        };
+        calls.push(new_call(&operation, readings, (operation.outcome() != Outcome::Info).then_some(())));
     }
     Some(calls)
 }

@@ -66,9 +66,7 @@ impl<'h> SplitHistory<'h> {
         specification: &dyn PairingRules,
         budget: &Budget,
     ) -> Result<SplitHistory<'h>, Verdict> {
-        if let Some(cause) = budget.memory_limit_cause(memory_bytes(events.event_count())) {
-            return Err(Verdict::Unknown(cause));
-        }
+        budget.check_memory(memory_bytes(events.event_count()))?;
         let PairedHistory { pairs, objects, value_ids, .. } = pair_events(events, specification, budget)?;
         let ObjectIds { mut keys, ids_by_pair, .. } = objects;
         if ids_by_pair.is_empty() {

@@ -3,11 +3,10 @@
 //! Values are numbered twice. All values in the history get a global ID while events are paired. The values of each
 //! object then get consecutive local IDs.
 
-use hashbrown::HashMap;
-
 use super::near_linear::{INITIAL, NONE};
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
+use crate::history::compact::to_u32;
 
 /// A placeholder ID for an operation whose register step was not read directly. The operation must be decoded later.
 pub(crate) const UNDECODED: u32 = NONE - 1;
@@ -18,7 +17,7 @@ pub(crate) struct ValueIds {
     initial: Value,
     /// Non-negative integers below this limit get their IDs without a hash lookup.
     dense_limit: u32,
-    sparse_ids: HashMap<Value, u32, BuildWordHasher>,
+    sparse_ids: HashMap<Value, u32>,
 }
 
 impl ValueIds {
@@ -40,9 +39,7 @@ impl ValueIds {
 
     fn intern(&mut self, value: &Value) -> u32 {
         self.lookup(value).unwrap_or_else(|| {
-            let new_id = self.dense_limit
-                + 1
-                + u32::try_from(self.sparse_ids.len()).expect("there are no more values than events");
+            let new_id = self.dense_limit + 1 + to_u32(self.sparse_ids.len());
             self.sparse_ids.insert(value.clone(), new_id);
             new_id
         })

@@ -4,9 +4,11 @@
 use std::hash::Hash;
 
 use hashbrown::HashTable;
+use hashbrown::hash_table::Entry;
 
 use crate::Cause;
 use crate::hash::hash_of;
+use crate::history::compact::to_u32;
 use crate::limits::Limits;
 
 /// An interning table that gives each model state an ID.
@@ -29,9 +31,9 @@ impl<M: Hash + Eq + Clone> StateTable<M> {
         let entry =
             self.table.entry(hash_of(&state), |&n| values[n as usize] == state, |&n| hash_of(&values[n as usize]));
         match entry {
-            hashbrown::hash_table::Entry::Occupied(occupied) => *occupied.get(),
-            hashbrown::hash_table::Entry::Vacant(vacant) => {
-                let id = u32::try_from(values.len()).expect("the limits stop a search before it has 2^32 states");
+            Entry::Occupied(occupied) => *occupied.get(),
+            Entry::Vacant(vacant) => {
+                let id = to_u32(values.len());
                 vacant.insert(id);
                 values.push(state);
                 self.heap_bytes += bytes.saturating_sub(size_of::<M>());
@@ -62,33 +64,24 @@ pub(crate) struct VisitedSet {
     overhead_bytes: usize,
 }
 
-/// The result of inserting a configuration.
-pub(crate) enum InsertResult {
-    New,
-    AlreadyVisited,
-}
-
 impl VisitedSet {
     /// Creates an empty set for a search that also uses `overhead_bytes` bytes elsewhere.
     pub(crate) fn with_overhead(overhead_bytes: usize) -> VisitedSet {
         VisitedSet { words: Vec::new(), table: HashTable::new(), overhead_bytes }
     }
 
-    /// Records a configuration as visited. Fails if that would exceed the state limit or the memory limit.
+    /// Records a configuration as visited, and returns whether it is new. Fails if that would exceed the state limit or
+    /// the memory limit.
     pub(crate) fn insert<M: Hash + Eq + Clone>(
         &mut self,
         key: &[u32],
         states: &StateTable<M>,
         limits: &Limits,
-    ) -> Result<InsertResult, Cause> {
+    ) -> Result<bool, Cause> {
         let words = &mut self.words;
-        let key_at = |offset: u32| {
-            let offset = offset as usize;
-            &words[offset + 1..=offset + words[offset] as usize]
-        };
         let hash = hash_of(key);
-        if self.table.find(hash, |&offset| key_at(offset) == key).is_some() {
-            return Ok(InsertResult::AlreadyVisited);
+        if self.table.find(hash, |&offset| key_at(words, offset) == key).is_some() {
+            return Ok(false);
         }
         if self.table.len() as u64 >= limits.states {
             return Err(Cause::States(limits.states));
@@ -101,14 +94,17 @@ impl VisitedSet {
         else {
             return Err(Cause::Memory(limits.bytes));
         };
-        words.push(u32::try_from(key.len()).expect("a configuration is shorter than 2^32 words"));
+        words.push(to_u32(key.len()));
         words.extend_from_slice(key);
-        let words = &self.words;
-        let rehash =
-            |&offset: &u32| hash_of(&words[offset as usize + 1..=offset as usize + words[offset as usize] as usize]);
-        self.table.insert_unique(hash, offset, rehash);
-        Ok(InsertResult::New)
+        self.table.insert_unique(hash, offset, |&offset| hash_of(key_at(words, offset)));
+        Ok(true)
     }
+}
+
+/// Returns the key whose length is stored at `offset`.
+fn key_at(words: &[u32], offset: u32) -> &[u32] {
+    let offset = offset as usize;
+    &words[offset + 1..=offset + words[offset] as usize]
 }
 
 /// Returns the peak size in bytes of a vector that is about to gain an element. During a reallocation, the old and new

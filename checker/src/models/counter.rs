@@ -1,6 +1,7 @@
 //! A counter with exact reads. `add`, `inc` and `dec` change the value, and `read` returns it.
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
+use crate::objects::counter::update_amount;
 use crate::{Operation, Value};
 
 /// The counter's value. An `i128` cannot overflow for any history that fits in memory.
@@ -66,20 +67,14 @@ impl Specification for CounterSpec {
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Counter>>, Undecodable> {
-        let argument = &operation.invocation.value;
+        let argument = operation.argument();
         let response = operation.response();
         match (operation.f(), response) {
             ("read", None | Some(Value::Nil)) => Ok(None),
             ("read", Some(Value::Int(sum))) => Ok(Some((CounterOp::Read, Some(Some(*sum))))),
             ("read", Some(other)) => Err(Undecodable::wrong_shape(operation, other, "an integer")),
             ("add" | "inc" | "increment" | "dec" | "decrement", response) => {
-                let is_decrement = operation.f().starts_with("dec");
-                let amount = match argument {
-                    Value::Int(amount) if is_decrement => amount.checked_neg(),
-                    Value::Int(amount) => Some(*amount),
-                    Value::Nil if operation.f() != "add" => Some(if is_decrement { -1 } else { 1 }),
-                    _ => None,
-                };
+                let amount = update_amount(operation).filter(|_| operation.f() != "add" || !argument.is_nil());
                 let amount = amount.ok_or_else(|| Undecodable::wrong_shape(operation, argument, "an integer"))?;
                 match response.and_then(Value::as_refused) {
                     // A refused add has no effect.

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{Calls, DecodedOp, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, Model, Specification, Undecodable, outcome_note};
 use crate::{Operation, Value};
 
 /// The string stored under one key.
@@ -67,7 +67,7 @@ impl Specification for KvSpec {
             Value::Text(string) => Ok(string.clone()),
             other => Err(Undecodable::wrong_shape(operation, other, "a string")),
         };
-        let argument = &operation.invocation.value;
+        let argument = operation.argument();
         let response = operation.response();
         match (operation.f(), response) {
             ("get", None) => Ok(None),
@@ -86,10 +86,8 @@ impl Specification for KvSpec {
         match (op, ret) {
             (KvOp::Get, Some(Some(text))) => format!("get {text:?}"),
             (KvOp::Get, _) => "get".to_owned(),
-            (KvOp::Put(text), Some(_)) => format!("put {text:?}"),
-            (KvOp::Put(text), None) => format!("put {text:?} (outcome unknown)"),
-            (KvOp::Append(text), Some(_)) => format!("append {text:?}"),
-            (KvOp::Append(text), None) => format!("append {text:?} (outcome unknown)"),
+            (KvOp::Put(text), _) => format!("put {text:?}{}", outcome_note(ret)),
+            (KvOp::Append(text), _) => format!("append {text:?}{}", outcome_note(ret)),
         }
     }
 

@@ -129,7 +129,7 @@ pub trait Specification: Send + Sync {
     /// Returns the key of the object that the operation acts on. Each object is checked separately (locality, section
     /// 3.1). The key must come from the invocation, because the completion is not yet known.
     fn key<'h>(&self, operation: &Operation<'h>) -> &'h Value {
-        &operation.invocation.key
+        operation.key()
     }
 
     /// Returns whether this response could have revealed a violation. A history with no such response is vacuous.
@@ -248,4 +248,9 @@ impl Undecodable {
         let index = operation.index();
         Undecodable::Shape { index, f: operation.f().escape_debug().to_string(), value: value.to_string(), expected }
     }
+}
+
+/// Returns the suffix for the description of an operation that may not have returned.
+fn outcome_note<Ret>(ret: Option<&Ret>) -> &'static str {
+    if ret.is_some() { "" } else { " (outcome unknown)" }
 }

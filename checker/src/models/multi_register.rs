@@ -98,7 +98,7 @@ impl Specification for MultiRegisterSpec {
         if operation.f() != "txn" {
             return Err(Undecodable::unknown_operation(operation, "txn"));
         }
-        let op = parse_micro_ops(operation, &operation.invocation.value)?;
+        let op = parse_micro_ops(operation, operation.argument())?;
         match operation.outcome() {
             Outcome::Ok(response) => Ok(Some((op, Some(parse_micro_ops(operation, response)?)))),
             Outcome::Fail | Outcome::Info if Registers::is_read(&op, None) => Ok(None),

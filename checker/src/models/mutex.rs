@@ -94,7 +94,7 @@ impl Specification for MutexSpec {
         if !self.owners {
             return None;
         }
-        Some(Finding::from_rendered_evidence(Box::new(locks::classify(operations, evidence)?), evidence.clone()))
+        Some(Finding::from_rendered_evidence(locks::classify(operations, evidence)?, evidence.clone()))
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&MutexRet>) -> String {

@@ -5,7 +5,7 @@ use super::counter::Counter;
 use super::queue::Queue;
 use super::set::GrowSet;
 use super::stack::Stack;
-use crate::Value;
+use crate::{Value, sort};
 
 /// The value that a register operation observed and the value that it wrote.
 #[derive(Clone, Copy, Debug)]
@@ -56,9 +56,6 @@ pub enum Decision {
 impl Decision {
     /// Creates a violation from `calls`, which may be unsorted and contain duplicates.
     pub(crate) fn violation(anomaly: &'static str, calls: impl IntoIterator<Item = usize>) -> Decision {
-        let mut calls: Vec<usize> = calls.into_iter().collect();
-        calls.sort_unstable();
-        calls.dedup();
-        Decision::Not { why: anomaly, calls }
+        Decision::Not { why: anomaly, calls: sort::unique(calls) }
     }
 }

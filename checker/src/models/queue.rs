@@ -1,12 +1,10 @@
 //! A queue with `enqueue` and `dequeue` operations. A dequeue returns the oldest value, or any value if the queue is
 //! unordered.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::linearizable::Call;
-use crate::linearizable::lifecycles::{Effect, group_by_value};
+use super::{Call, Calls, DecodedOp, KnownObject, Model, Specification, Undecodable, outcome_note};
+use crate::linearizable::lifecycles::{Effect, group_by_value, removed_values};
 use crate::{Operation, Value};
 
 /// The contents of a queue. Values are stored oldest first, or sorted if the queue is unordered.
@@ -34,15 +32,6 @@ pub enum QueueRet {
     Value(Value),
     /// The dequeue found the queue empty.
     Empty,
-}
-
-impl QueueRet {
-    fn value(&self) -> Option<&Value> {
-        match self {
-            QueueRet::Value(value) => Some(value),
-            QueueRet::Done | QueueRet::Empty => None,
-        }
-    }
 }
 
 pub(crate) fn effect_of(call: &Call<QueueOp, QueueRet>) -> Effect<'_> {
@@ -125,7 +114,7 @@ impl Specification for QueueSpec {
         match operation.f() {
             "enqueue" if operation.is_refused() => Ok(None),
             "enqueue" => {
-                let op = QueueOp::Enqueue(operation.invocation.value.clone());
+                let op = QueueOp::Enqueue(operation.argument().clone());
                 Ok(Some((op, response.map(|_| QueueRet::Done))))
             }
             "dequeue" => {
@@ -145,8 +134,7 @@ impl Specification for QueueSpec {
 
     fn say(&self, op: &QueueOp, ret: Option<&QueueRet>) -> String {
         match (op, ret) {
-            (QueueOp::Enqueue(value), Some(_)) => format!("enqueue {value}"),
-            (QueueOp::Enqueue(value), None) => format!("enqueue {value} (outcome unknown)"),
+            (QueueOp::Enqueue(value), _) => format!("enqueue {value}{}", outcome_note(ret)),
             (QueueOp::Dequeue, Some(QueueRet::Value(value))) => format!("dequeue {value}"),
             (QueueOp::Dequeue, Some(_)) => "dequeue, empty".to_owned(),
             (QueueOp::Dequeue, None) => "dequeue (outcome unknown)".to_owned(),
@@ -161,8 +149,7 @@ impl Specification for QueueSpec {
     /// unordered and was never found empty.
     fn needless(&self, calls: &Calls<Queue>) -> Vec<bool> {
         let was_found_empty = calls.iter().any(|call| call.ret_value == Some(QueueRet::Empty));
-        let dequeued_values: BTreeSet<&Value> =
-            calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
+        let dequeued_values = removed_values(calls, effect_of);
         let is_skippable = |op: &QueueOp| match op {
             QueueOp::Enqueue(value) => !dequeued_values.contains(value),
             QueueOp::Dequeue => !self.ordered && !was_found_empty,

@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 
 use super::link::LinkKind;
 use super::{Calls, DecodedOp, Model, RegisterStep, Specification, Undecodable};
+use crate::collect_map::CollectMap;
 use crate::finding::{Finding, registers};
 use crate::specification::is_quiet;
-use crate::{Evidence, Operation, Outcome, Value};
+use crate::{Evidence, Operation, Value};
 
 #[doc(hidden)]
 pub use crate::compat::register_aliases::*;
@@ -94,6 +95,11 @@ impl RegisterOp {
         }
     }
 
+    /// Returns the value that the operation stores, unless `ret` is a refusal.
+    pub(crate) fn stored_value(&self, ret: Option<&RegisterRet>) -> Option<&Value> {
+        self.written_value().filter(|_| !Register::is_read(self, ret))
+    }
+
     /// Returns the previous value of the register, if this operation and its response imply it.
     pub(crate) fn observed_value<'a>(&'a self, ret: Option<&'a RegisterRet>) -> Option<&'a Value> {
         match (self, ret) {
@@ -146,7 +152,7 @@ impl RegisterSpec {
 
     /// Returns the value part of a `[key value]` tuple, or `value` itself if the operation does not use tuples.
     fn strip_key_from_tuple<'a>(&self, operation: &Operation<'_>, value: &'a Value) -> Result<&'a Value, Undecodable> {
-        if !self.tuples || !operation.invocation.key.is_nil() {
+        if !self.tuples || !operation.key().is_nil() {
             return Ok(value);
         }
         match value.as_list() {
@@ -169,15 +175,15 @@ impl Specification for RegisterSpec {
     }
 
     fn key<'h>(&self, operation: &Operation<'h>) -> &'h Value {
-        let key = &operation.invocation.key;
+        let key = operation.key();
         if !self.tuples || !key.is_nil() {
             return key;
         }
-        operation.invocation.value.as_list().and_then(<[Value]>::first).unwrap_or(key)
+        operation.argument().as_list().and_then(<[Value]>::first).unwrap_or(key)
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Register>>, Undecodable> {
-        let argument = &operation.invocation.value;
+        let argument = operation.argument();
         let response = operation.response();
         let refusal = response.and_then(Value::as_refused);
         if operation.f() == "read" {
@@ -210,10 +216,7 @@ impl Specification for RegisterSpec {
     }
 
     fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        Some(Finding::from_rendered_evidence(
-            Box::new(registers::classify(self, operations, evidence)?),
-            evidence.clone(),
-        ))
+        Some(Finding::from_rendered_evidence(registers::classify(self, operations, evidence)?, evidence.clone()))
     }
 
     fn say(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> String {
@@ -237,22 +240,16 @@ impl Specification for RegisterSpec {
         if *op == RegisterOp::Delete || op.is_bogus_refusal(ret) {
             return None;
         }
-        let observed_value = op.observed_value(ret);
-        let written_value = if Register::is_read(op, ret) { None } else { op.written_value() };
-        Some(RegisterStep { from: observed_value, to: written_value })
+        Some(RegisterStep { from: op.observed_value(ret), to: op.stored_value(ret) })
     }
 
     fn register_step_of<'h>(&self, operation: &Operation<'h>) -> Option<RegisterStep<'h>> {
         if self.tuples {
             return None;
         }
-        let argument = &operation.invocation.value;
-        let response = match operation.outcome() {
-            Outcome::Ok(Value::Map(_)) => return None,
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
-        match (operation.f(), response, argument) {
+        let argument = operation.argument();
+        match (operation.f(), operation.response(), argument) {
+            (_, Some(Value::Map(_)), _) => None,
             ("read", Some(Value::Nil), _) if self.nil_reads == NilReads::Unknown => None,
             ("read", Some(response), _) => Some(RegisterStep { from: Some(response), to: None }),
             ("write", ..) => Some(RegisterStep { from: None, to: Some(argument) }),
@@ -301,20 +298,16 @@ impl Specification for RegisterSpec {
         }
         let mut value_groups = UnionFind::default();
         for call in calls {
-            let written_value =
-                if Register::is_read(&call.op, call.ret_value.as_ref()) { None } else { call.op.written_value() };
-            if let (Some(from), Some(to)) = (call.op.observed_value(call.ret_value.as_ref()), written_value) {
+            let ret = call.ret_value.as_ref();
+            if let (Some(from), Some(to)) = (call.op.observed_value(ret), call.op.stored_value(ret)) {
                 value_groups.union(from, to);
             }
         }
-        let mut calls_by_group: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-        for (call_index, call) in calls.iter().enumerate() {
-            let observed_value = call.op.observed_value(call.ret_value.as_ref());
-            if let Some(value) = observed_value.or_else(|| call.op.written_value()) {
-                calls_by_group.entry(value_groups.find_root(value)).or_default().push(call_index);
-            }
-        }
-        calls_by_group.into_values().collect()
+        let groups = calls.iter().enumerate().filter_map(|(call_index, call)| {
+            let value = call.op.observed_value(call.ret_value.as_ref()).or(call.op.written_value())?;
+            Some((value_groups.find_root(value), call_index))
+        });
+        groups.collect_groups().into_values().collect()
     }
 }
 

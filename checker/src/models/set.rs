@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable, outcome_note};
 use crate::{Operation, Value};
 
 /// The elements of a set. They are behind an `Arc` because a search holds many similar states.
@@ -28,23 +28,18 @@ impl Model for GrowSet {
 
     fn step(&self, op: &SetOp, ret: Option<&Self::Ret>) -> Option<GrowSet> {
         match (op, ret) {
-            (SetOp::Read, Some(Some(elements))) => (*elements == self.0).then(|| self.clone()),
-            (SetOp::Read, Some(None)) => None,
-            (SetOp::Read, None) => Some(self.clone()),
-            (SetOp::Add(element), _) => {
-                let mut elements = self.0.clone();
-                if !elements.contains(element) {
-                    Arc::make_mut(&mut elements).insert(element.clone());
-                }
-                Some(GrowSet(elements))
+            (SetOp::Read, Some(elements)) => (elements.as_ref() == Some(&self.0)).then(|| self.clone()),
+            (SetOp::Add(element), _) if !self.0.contains(element) => {
+                let mut set = self.clone();
+                Arc::make_mut(&mut set.0).insert(element.clone());
+                Some(set)
             }
-            (SetOp::Remove(element), _) => {
-                let mut elements = self.0.clone();
-                if elements.contains(element) {
-                    Arc::make_mut(&mut elements).remove(element);
-                }
-                Some(GrowSet(elements))
+            (SetOp::Remove(element), _) if self.0.contains(element) => {
+                let mut set = self.clone();
+                Arc::make_mut(&mut set.0).remove(element);
+                Some(set)
             }
+            _ => Some(self.clone()),
         }
     }
 
@@ -83,10 +78,8 @@ impl Specification for SetSpec {
             }
             ("read", Some(other)) => Err(Undecodable::wrong_shape(operation, other, "a set or a list")),
             ("add" | "remove", _) if operation.is_refused() => Ok(None),
-            ("add", response) => Ok(Some((SetOp::Add(operation.invocation.value.clone()), response.map(|_| None)))),
-            ("remove", response) => {
-                Ok(Some((SetOp::Remove(operation.invocation.value.clone()), response.map(|_| None))))
-            }
+            ("add", response) => Ok(Some((SetOp::Add(operation.argument().clone()), response.map(|_| None)))),
+            ("remove", response) => Ok(Some((SetOp::Remove(operation.argument().clone()), response.map(|_| None)))),
             _ => Err(Undecodable::unknown_operation(operation, "add, remove, read")),
         }
     }
@@ -100,10 +93,8 @@ impl Specification for SetSpec {
             (SetOp::Read, Some(Some(elements))) => format!("read {}", Value::list(elements.iter().cloned())),
             (SetOp::Read, Some(None)) => "read with a duplicate element".to_owned(),
             (SetOp::Read, None) => "read".to_owned(),
-            (SetOp::Add(element), Some(_)) => format!("add {element}"),
-            (SetOp::Add(element), None) => format!("add {element} (outcome unknown)"),
-            (SetOp::Remove(element), Some(_)) => format!("remove {element}"),
-            (SetOp::Remove(element), None) => format!("remove {element} (outcome unknown)"),
+            (SetOp::Add(element), _) => format!("add {element}{}", outcome_note(ret)),
+            (SetOp::Remove(element), _) => format!("remove {element}{}", outcome_note(ret)),
         }
     }
 

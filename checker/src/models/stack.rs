@@ -1,11 +1,9 @@
 //! A stack with `push` and `pop` operations. A pop returns the most recently pushed value.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::linearizable::Call;
-use crate::linearizable::lifecycles::{Effect, group_by_value};
+use super::{Call, Calls, DecodedOp, KnownObject, Model, Specification, Undecodable, outcome_note};
+use crate::linearizable::lifecycles::{Effect, group_by_value, removed_values};
 use crate::{Operation, Value};
 
 /// The contents of a stack, with the top value last.
@@ -30,15 +28,6 @@ pub enum StackRet {
     Value(Value),
     /// The pop found the stack empty.
     Empty,
-}
-
-impl StackRet {
-    fn value(&self) -> Option<&Value> {
-        match self {
-            StackRet::Value(value) => Some(value),
-            StackRet::Done | StackRet::Empty => None,
-        }
-    }
 }
 
 pub(crate) fn effect_of(call: &Call<StackOp, StackRet>) -> Effect<'_> {
@@ -104,7 +93,7 @@ impl Specification for StackSpec {
         match operation.f() {
             "push" if operation.is_refused() => Ok(None),
             "push" => {
-                let op = StackOp::Push(operation.invocation.value.clone());
+                let op = StackOp::Push(operation.argument().clone());
                 Ok(Some((op, response.map(|_| StackRet::Done))))
             }
             "pop" => {
@@ -124,8 +113,7 @@ impl Specification for StackSpec {
 
     fn say(&self, op: &StackOp, ret: Option<&StackRet>) -> String {
         match (op, ret) {
-            (StackOp::Push(value), Some(_)) => format!("push {value}"),
-            (StackOp::Push(value), None) => format!("push {value} (outcome unknown)"),
+            (StackOp::Push(value), _) => format!("push {value}{}", outcome_note(ret)),
             (StackOp::Pop, Some(StackRet::Value(value))) => format!("pop {value}"),
             (StackOp::Pop, Some(_)) => "pop, empty".to_owned(),
             (StackOp::Pop, None) => "pop (outcome unknown)".to_owned(),
@@ -139,8 +127,7 @@ impl Specification for StackSpec {
     /// Skips each pending push whose value was never returned. Only a pending pop could have removed that value, and
     /// that pop can be skipped as well.
     fn needless(&self, calls: &Calls<Stack>) -> Vec<bool> {
-        let popped_values: BTreeSet<&Value> =
-            calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
+        let popped_values = removed_values(calls, effect_of);
         let is_skippable = |op: &StackOp| matches!(op, StackOp::Push(value) if !popped_values.contains(value));
         calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }

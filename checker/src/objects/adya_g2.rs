@@ -22,9 +22,8 @@ impl Checker for AdyaG2 {
         let (mut attempts_by_key, mut commits_by_key) =
             (BTreeMap::<&Value, u32>::new(), BTreeMap::<&Value, Vec<u64>>::new());
         for operation in operations.iter().filter(|operation| operation.f() == "insert") {
-            let invocation = &operation.invocation;
-            let tuple_key = invocation.value.as_list().and_then(<[Value]>::first);
-            let key = tuple_key.filter(|_| invocation.key.is_nil()).unwrap_or(&invocation.key);
+            let tuple_key = operation.argument().as_list().and_then(<[Value]>::first);
+            let key = tuple_key.filter(|_| operation.key().is_nil()).unwrap_or(operation.key());
             *attempts_by_key.entry(key).or_default() += 1;
             if operation.accepted_response().is_some() {
                 commits_by_key.entry(key).or_default().push(operation.index());

@@ -8,8 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::finding::Finding;
 use crate::finding::data::AuctionAnomaly;
-use crate::history::Operation;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// A checker for auctions, where each key is an item. `bid` takes an integer amount. `announce` returns the winning
 /// amount, or nil if there are no bids.
@@ -40,12 +39,12 @@ type GroupedItems<'h> = (BTreeMap<&'h Value, ItemHistory<'h>>, Option<String>);
 fn group_by_item(history: &History) -> Result<GroupedItems<'_>, String> {
     let (mut items, mut decode_error) = (BTreeMap::<&Value, ItemHistory<'_>>::new(), None);
     for operation in history.operations().map_err(|pairing_error| pairing_error.to_string())? {
-        let item = items.entry(&operation.invocation.key).or_default();
+        let item = items.entry(operation.key()).or_default();
         let parse_amount =
             |value: &Value| value.as_int().ok_or_else(|| format!("#{}: {value} is not an integer", operation.index()));
         match (operation.f(), operation.outcome()) {
             ("bid" | "announce", Outcome::Fail) => {}
-            ("bid", _) => item.bids.push((parse_amount(&operation.invocation.value)?, operation)),
+            ("bid", _) => item.bids.push((parse_amount(operation.argument())?, operation)),
             ("announce", outcome) => {
                 item.announcements.push(operation);
                 let Outcome::Ok(winner) = outcome else { continue };
@@ -99,16 +98,18 @@ impl Checker for Auction {
         let (items, decode_error) = try_verdict!(group_by_item(history).map_err(Verdict::undecided));
         let mut violations = Vec::new();
         for (key, item) in &items {
-            violations.extend(item.find_phantom_winner().map(|culprits| build_finding("phantom", key, &culprits)));
             let start_index = if self.linearizable { 0 } else { self.settled_from };
-            violations.extend(
-                item.find_conflicting_winners(start_index).map(|culprits| build_finding("two-winners", key, &culprits)),
-            );
-            violations.extend(
-                item.find_ignored_higher_bid()
-                    .filter(|_| self.linearizable)
-                    .map(|culprits| build_finding("outbid", key, &culprits)),
-            );
+            if let Some(winner) = item.find_phantom_winner() {
+                violations.push(build_finding("phantom", key, &winner));
+            }
+            if let Some(winners) = item.find_conflicting_winners(start_index) {
+                violations.push(build_finding("two-winners", key, &winners));
+            }
+            if self.linearizable
+                && let Some(bids) = item.find_ignored_higher_bid()
+            {
+                violations.push(build_finding("outbid", key, &bids));
+            }
         }
         let pass = Verdict::vacuous_if(
             items.values().all(|item| item.winners.len() < 2),
@@ -149,7 +150,7 @@ fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'
         ..Evidence::new(anomaly_name, item, entries.iter().map(|(index, _)| *index))
     };
     evidence.operations.sort_unstable();
-    Finding::new(Box::new(anomaly), evidence)
+    Finding::new(anomaly, evidence)
 }
 
 #[cfg(test)]

@@ -12,10 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::data::DataType;
 use crate::finding::Finding;
 use crate::finding::data::{CounterAnomaly, Updates};
-use crate::history::Operation;
 use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
-use crate::{Checker, Evidence, History, Linearizable, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Linearizable, Operation, Outcome, Value, Verdict};
 
 /// The maximum number of distinct sums to enumerate for pending amounts. Beyond this limit, only the bounds are
 /// checked.
@@ -40,7 +39,7 @@ pub struct Counter {
 
 /// Returns the amount by which `operation` changes the counter, or `None` if it is not a valid update.
 pub(crate) fn update_amount(operation: &Operation<'_>) -> Option<i64> {
-    let argument = &operation.invocation.value;
+    let argument = operation.argument();
     let amount = if argument.is_nil() { Some(1) } else { argument.as_int() };
     match operation.f() {
         "add" | "inc" | "increment" => amount,
@@ -234,7 +233,7 @@ impl Counter {
             legal: legal_ranges,
             ..Evidence::new(anomaly_name, key, other_adds.chain([index]))
         };
-        Finding::new(Box::new(anomaly), evidence)
+        Finding::new(anomaly, evidence)
             .allow_stale_reads_until(self.settled_from.filter(|_| self.may_lag && is_too_low))
     }
 }
@@ -272,7 +271,7 @@ impl Checker for Counter {
         let mut ops_by_key: BTreeMap<&Value, (Vec<CounterUpdate<'_>>, Vec<ObservedRead<'_>>)> = BTreeMap::new();
         let mut decode_error = None;
         for operation in operations {
-            let (adds, reads) = ops_by_key.entry(&operation.invocation.key).or_default();
+            let (adds, reads) = ops_by_key.entry(operation.key()).or_default();
             match (operation.f(), operation.outcome()) {
                 (_, Outcome::Fail) => {}
                 // A refused update has no effect.

@@ -17,7 +17,7 @@ use crate::data::DataType;
 use crate::finding::Finding;
 use crate::finding::locks::{IndexedToken, LockAnomaly};
 use crate::history::{Operation, PairingError};
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// A checker for fencing tokens. Each key has one lock and one guarded resource.
 ///
@@ -64,7 +64,7 @@ impl<'h> KeyHistories<'h> {
     fn from_history(history: &'h History) -> Result<KeyHistories<'h>, PairingError> {
         let mut histories = KeyHistories::default();
         for operation in history.operations()? {
-            if let Outcome::Ok(response) = operation.outcome()
+            if let Some(response) = operation.response()
                 && let Err(reason) = histories.add(operation, response)
             {
                 histories.decode_error.get_or_insert(reason);
@@ -74,14 +74,14 @@ impl<'h> KeyHistories<'h> {
     }
 
     fn add(&mut self, operation: Operation<'h>, response: &Value) -> Result<(), String> {
-        let (key, index, process) = (&operation.invocation.key, operation.index(), operation.process());
+        let (key, index, process) = (operation.key(), operation.index(), operation.process());
         let decode_token =
             |value: &Value| value.as_int().ok_or_else(|| format!("#{index}: {value} is not an integer token"));
         let held_token = self.last_token.get(&(key, process)).copied();
-        let write_token = || match (operation.invocation.value.as_list(), held_token) {
+        let write_token = || match (operation.argument().as_list(), held_token) {
             (Some([first, _]), _) => decode_token(first),
             (None, Some(held_token)) => Ok(held_token),
-            _ => Err(format!("#{index}: a write needs [token value], found {}", operation.invocation.value)),
+            _ => Err(format!("#{index}: a write needs [token value], found {}", operation.argument())),
         };
         let key_history = self.by_key.entry(key).or_default();
         match (operation.f(), response.as_refused()) {
@@ -154,7 +154,7 @@ fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&
         steps: ops.iter().map(describe).collect(),
         ..Evidence::new(anomaly_name, key, ops.iter().map(|op| op.operation.index()))
     };
-    Finding::new(Box::new(anomaly), evidence)
+    Finding::new(anomaly, evidence)
 }
 
 impl Checker for Fencing {

@@ -24,7 +24,7 @@ fn with_final_reads(events: &dyn Events) -> Result<Option<History>, PairingError
     let mut scratch = OperationScratch::default();
     for span in spans {
         let operation = span.operation(events, &mut scratch);
-        let key = &operation.invocation.key;
+        let key = operation.key();
         match operation.f() {
             "read" => {
                 dropped_events.extend([span.invoked_at, span.completed_at]);

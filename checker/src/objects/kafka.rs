@@ -23,11 +23,9 @@ mod orders;
 mod tests;
 mod traffic;
 
-use std::collections::BTreeMap;
-
 use crate::{Checker, Evidence, History, Kind, Value, Verdict};
 
-use final_polls::FinalPolls;
+use final_polls::{ExhaustedLogs, exhausted_logs};
 use offsets::OffsetIndex;
 use traffic::ParsedHistory;
 
@@ -46,15 +44,12 @@ const MAX_REPORTS_PER_ANOMALY: usize = 4;
 /// The violations found so far.
 #[derive(Default)]
 struct Findings {
-    counts: BTreeMap<String, usize>,
     evidence: Vec<Evidence>,
 }
 
 impl Findings {
     fn add(&mut self, anomaly: &str, log_key: &Value, evidence: impl FnOnce() -> Evidence) {
-        let count = self.counts.entry(anomaly.to_owned()).or_default();
-        *count += 1;
-        if *count > MAX_REPORTS_PER_ANOMALY {
+        if self.evidence.iter().filter(|other| other.anomaly == anomaly).count() >= MAX_REPORTS_PER_ANOMALY {
             return;
         }
         let evidence = evidence().sorted();
@@ -68,7 +63,7 @@ impl Checker for Kafka {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        self.check_logs(history, |_| FinalPolls::Assumed)
+        self.check_logs(history, |_| None)
     }
 }
 
@@ -81,7 +76,7 @@ impl Checker for RecordedKafka {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        self.0.check_logs(history, FinalPolls::find)
+        self.0.check_logs(history, exhausted_logs)
     }
 }
 
@@ -89,7 +84,7 @@ impl Checker for RecordedKafka {
 /// `None` if the history does not show which logs were polled.
 pub(crate) fn count_unpolled_messages(history: &History) -> Option<usize> {
     let traffic = ParsedHistory::from_history(history).ok()?;
-    let FinalPolls::Exhausted(keys) = FinalPolls::find(&traffic) else { return None };
+    let keys = exhausted_logs(&traffic)?;
     let is_acknowledged = |sender: &u32| traffic.txns[*sender as usize].outcome == Kind::Ok;
     let unpolled =
         traffic.messages.iter().filter(|message| message.first_ok_poll.is_none() && !keys.contains(&message.key));
@@ -97,12 +92,12 @@ pub(crate) fn count_unpolled_messages(history: &History) -> Option<usize> {
 }
 
 impl Kafka {
-    fn check_logs(self, history: &History, final_polls: fn(&ParsedHistory<'_>) -> FinalPolls) -> Verdict {
+    fn check_logs(self, history: &History, find_exhausted: fn(&ParsedHistory<'_>) -> ExhaustedLogs) -> Verdict {
         let traffic = try_verdict!(ParsedHistory::from_history(history).map_err(Verdict::undecided));
         let (offsets, mut findings) = (OffsetIndex::from_traffic(&traffic), Findings::default());
         delivery::check_invalid_polls(&traffic, &mut findings);
         delivery::check_offsets(&traffic, &offsets, &mut findings);
-        delivery::check_missing_messages(&traffic, &offsets, &final_polls(&traffic), &mut findings);
+        delivery::check_missing_messages(&traffic, &offsets, find_exhausted(&traffic).as_ref(), &mut findings);
         orders::check_within_operations(&traffic, &offsets, &mut findings);
         orders::check_between_operations(&traffic, &offsets, self.rebalanced, &mut findings);
         cycles::check_cycles(&traffic, &mut findings);

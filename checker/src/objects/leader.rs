@@ -81,30 +81,28 @@ fn find_conflict<'a, 'h>(
 }
 
 fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Finding> {
-    let to_finding =
-        |name, conflict, pair: Option<[&LeaderAction<'_>; 2]>| pair.map(|pair| build_finding(name, conflict, pair));
-    let older_token = to_finding(
-        "two-leaders",
-        JobRunConflict::OlderToken,
-        find_regression(acts, false, |act| (act.operation, act.token)).map(Into::into),
-    );
-    let token_inversion = to_finding("two-leaders", JobRunConflict::OlderTokenHigherNumber, find_token_inversion(acts));
-    let shared_token = to_finding(
-        "two-leaders",
-        JobRunConflict::SameToken,
-        find_conflict(acts, |act| act.token, |a, b| a.node != b.node),
-    );
-    let duplicate_number =
-        to_finding("duplicated", JobRunConflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true));
-    let lower_number = to_finding(
-        "went-back",
-        JobRunConflict::LowerNumber,
-        find_regression(acts, false, |act| (act.operation, act.number)).map(Into::into),
-    );
-    [older_token.or(token_inversion), shared_token, duplicate_number, lower_number].into_iter().flatten().collect()
+    let regression_of = |number_of: fn(&LeaderAction<'_>) -> i64| {
+        find_regression(acts, false, |act| (act.operation, number_of(act))).map(Into::into)
+    };
+    let older_token = match regression_of(|act| act.token) {
+        None => (JobRunConflict::OlderTokenHigherNumber, find_token_inversion(acts)),
+        pair => (JobRunConflict::OlderToken, pair),
+    };
+    let conflicts = [
+        older_token,
+        (JobRunConflict::SameToken, find_conflict(acts, |act| act.token, |a, b| a.node != b.node)),
+        (JobRunConflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true)),
+        (JobRunConflict::LowerNumber, regression_of(|act| act.number)),
+    ];
+    conflicts.into_iter().filter_map(|(conflict, pair)| Some(build_finding(conflict, pair?))).collect()
 }
 
-fn build_finding(anomaly_name: &str, conflict: JobRunConflict, pair: [&LeaderAction<'_>; 2]) -> Finding {
+fn build_finding(conflict: JobRunConflict, pair: [&LeaderAction<'_>; 2]) -> Finding {
+    let anomaly_name = match conflict {
+        JobRunConflict::SameNumber => "duplicated",
+        JobRunConflict::LowerNumber => "went-back",
+        _ => "two-leaders",
+    };
     let runs = pair.map(|act| JobRun {
         index: act.index(),
         leader: act.node.clone(),
@@ -125,7 +123,7 @@ fn build_finding(anomaly_name: &str, conflict: JobRunConflict, pair: [&LeaderAct
         steps: pair.iter().map(describe).collect(),
         ..Evidence::new(anomaly_name, &Value::Nil, pair.map(LeaderAction::index))
     };
-    Finding::new(Box::new(LeaderAnomaly { conflict, runs }), evidence)
+    Finding::new(LeaderAnomaly { conflict, runs }, evidence)
 }
 
 impl Checker for Leader {

@@ -36,8 +36,8 @@ type SendIndex<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
 
 fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
     let sends = operations.iter().filter(|operation| operation.f() == "send");
-    let receiver_of = |send: &Operation<'h>| send.invocation.key.as_text().unwrap_or_default();
-    sends.map(|send| ((receiver_of(send), &send.invocation.value), *send)).collect_map()
+    let receiver_of = |send: &Operation<'h>| send.key().as_text().unwrap_or_default();
+    sends.map(|send| ((receiver_of(send), send.argument()), *send)).collect_map()
 }
 
 /// Parses a read's response into `(sender, message)` pairs. Returns `None` if the response has a different shape.
@@ -101,7 +101,7 @@ fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str,
     }
     let [later_send, earlier_send] = find_reordering(&first_arrivals)?;
     let sender = earlier_send.invocation.node.as_deref()?.to_owned();
-    let sends = [earlier_send, later_send].map(|send| (send.index(), send.invocation.value.clone()));
+    let sends = [earlier_send, later_send].map(|send| (send.index(), send.argument().clone()));
     Some(build_finding(
         "reordered",
         MailboxAnomaly::Reordered { read: read_index, sender, sends },
@@ -133,7 +133,7 @@ fn build_finding(
         key: read.node().to_owned(),
         ..Evidence::new(anomaly_name, &Value::Nil, sends.iter().chain([read]).map(Operation::index))
     };
-    Finding::new(Box::new(anomaly), evidence)
+    Finding::new(anomaly, evidence)
 }
 
 impl Mailbox {

@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 use super::regression::{find_duplicate, find_regression};
 #[doc(hidden)]
 pub use crate::compat::in_objects_growing::*;
-use crate::history::Operation;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Operation, Value, Verdict};
 
 /// A checker for monotonic numbers. Every operation must return an integer, regardless of its name. Each key is a
 /// separate sequence.
@@ -32,24 +31,22 @@ impl Checker for Monotonic {
         let operations = try_verdict!(history.operations());
         let (mut observations_by_key, mut decode_error) = (BTreeMap::<&Value, Vec<Observation<'_>>>::new(), None);
         for operation in operations {
-            let Outcome::Ok(response) = operation.outcome() else { continue };
-            match response.as_int() {
-                Some(number) => {
-                    observations_by_key.entry(&operation.invocation.key).or_default().push((operation, number));
-                }
-                None if decode_error.is_none() => {
-                    decode_error = Some(format!("#{}: the result {response} is not an integer", operation.index()));
-                }
-                None => {}
+            let Some(response) = operation.response() else { continue };
+            if let Some(number) = response.as_int() {
+                observations_by_key.entry(operation.key()).or_default().push((operation, number));
+            } else if decode_error.is_none() {
+                decode_error = Some(format!("#{}: the result {response} is not an integer", operation.index()));
             }
         }
         let violations = observations_by_key.iter().filter_map(|(key, observations)| {
-            let regression = find_regression(observations, self.strictly, |observation| *observation)
-                .map(|pair| ("went-back", pair));
-            // In strict mode, even concurrent operations must not return the same number.
-            let duplicate = || find_duplicate(observations, |(_, number)| *number).map(|pair| ("duplicated", pair));
-            let violation = if self.strictly { regression.or_else(duplicate) } else { regression };
-            Some(build_evidence(key, violation?))
+            if let Some(pair) = find_regression(observations, self.strictly, |observation| *observation) {
+                Some(build_evidence(key, "went-back", pair))
+            } else if self.strictly {
+                // In strict mode, even concurrent operations must not return the same number.
+                Some(build_evidence(key, "duplicated", find_duplicate(observations, |(_, number)| *number)?))
+            } else {
+                None
+            }
         });
         Verdict::from_violations(violations.collect(), decode_error, || {
             Verdict::vacuous_if(observations_by_key.is_empty(), "no operation returned a number")
@@ -57,20 +54,15 @@ impl Checker for Monotonic {
     }
 }
 
-fn build_evidence(key: &Value, (anomaly, (earlier, later)): (&str, (&Observation<'_>, &Observation<'_>))) -> Evidence {
+fn build_evidence(key: &Value, anomaly: &str, (earlier, later): (&Observation<'_>, &Observation<'_>)) -> Evidence {
     let (earlier_index, later_index) = (earlier.0.index(), later.0.index());
+    let earlier_step = format!("#{earlier_index} returned {}", earlier.1);
     let timing_clause = if anomaly == "went-back" { ", which started after that response," } else { "" };
     Evidence {
-        anomaly: anomaly.to_owned(),
-        summary: format!(
-            "#{earlier_index} returned {}, and #{later_index}{timing_clause} returned {}",
-            earlier.1, later.1
-        ),
-        operations: vec![earlier_index.min(later_index), earlier_index.max(later_index)],
-        steps: vec![format!("#{earlier_index} returned {}", earlier.1), format!("#{later_index} returned {}", later.1)],
+        summary: format!("{earlier_step}, and #{later_index}{timing_clause} returned {}", later.1),
+        steps: vec![earlier_step, format!("#{later_index} returned {}", later.1)],
         culprit: Some(later_index),
-        key: key.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly, key, [earlier_index.min(later_index), earlier_index.max(later_index)])
     }
 }
 

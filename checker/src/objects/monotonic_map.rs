@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 pub use crate::compat::in_objects_growing_map::*;
 use crate::txn::cycles::{Dependency, find_shortest_cycle, format_cycle};
 use crate::txn::graph::{GraphBuilder, WW};
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// A checker for monotonic registers. A read returns a map from keys to integers. An increment returns `[key number]`
 /// or a map.
@@ -43,7 +43,7 @@ impl Checker for MonotonicMap {
         let operations = try_verdict!(history.operations());
         let (mut observations, mut decode_error) = (Vec::new(), None);
         for operation in &operations {
-            let Outcome::Ok(response) = operation.outcome() else { continue };
+            let Some(response) = operation.response() else { continue };
             match parse_numbers(response) {
                 Some(numbers) => observations.push(Observation { index: operation.index(), numbers }),
                 // An increment may be acknowledged without returning a number.

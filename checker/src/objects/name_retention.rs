@@ -15,9 +15,8 @@ use crate::collect_map::CollectMap;
 pub use crate::compat::in_objects_name_retention::*;
 use crate::finding::Finding;
 use crate::finding::processes::NameAnomaly;
-use crate::history::Operation;
-use crate::registers::monotonic::Monotonic;
-use crate::{Checker, Evidence, History, Value, Verdict};
+use crate::registers::monotonic::stop_positions_by_node;
+use crate::{Checker, Evidence, History, Operation, Value, Verdict};
 
 /// A checker for name registries, with one name per key. `claim` takes a process, and either returns that process or is
 /// refused. `read` returns the process that holds the name, or nil.
@@ -69,12 +68,9 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
     }
     let claims = operations.iter().filter(|operation| operation.f() == "claim" && !operation.had_no_effect());
     let to_holder = |claim: &Operation<'h>| {
-        let node = claim.node();
-        let process = &claim.invocation.value;
-        let stopped_at = stops_by_node
-            .get(node)
-            .and_then(|stop_positions| stop_positions.iter().find(|stop| **stop > claim.invoked_at))
-            .copied();
+        let process = claim.argument();
+        let stopped_at =
+            stops_by_node.get(claim.node()).into_iter().flatten().find(|stop| **stop > claim.invoked_at).copied();
         Holder { process, claim: *claim, confirmed_by: confirmations.get(process).copied(), stopped_at }
     };
     claims.map(to_holder).collect()
@@ -125,7 +121,7 @@ fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) ->
 }
 
 fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'_>, middle_step: &str) -> Finding {
-    let (process, name) = (holder.process, &later_op.invocation.key);
+    let (process, name) = (holder.process, later_op.key());
     let (first_index, last_index) =
         (holder.confirmed_by.map_or(holder.claim.index(), |confirmation| confirmation.index()), later_op.index());
     let reported_process = reported_holder(later_op).cloned().unwrap_or_default();
@@ -155,7 +151,7 @@ fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'
         ],
         ..Evidence::new(anomaly_name, name, [first_index, last_index])
     };
-    Finding::new(Box::new(anomaly), evidence)
+    Finding::new(anomaly, evidence)
 }
 
 impl Checker for NameRetention {
@@ -167,8 +163,8 @@ impl Checker for NameRetention {
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
-        let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
-        let ops_by_name = operations.iter().map(|operation| (&operation.invocation.key, *operation)).collect_groups();
+        let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
+        let ops_by_name = operations.iter().map(|operation| (operation.key(), *operation)).collect_groups();
         let (mut violations, mut any_name_checked) = (Vec::new(), false);
         for operations in ops_by_name.values() {
             let holders = possible_holders(operations, &stops_by_node);

@@ -9,9 +9,8 @@ use std::collections::BTreeSet;
 
 use crate::data::DataType;
 use crate::finding::Finding;
-use crate::history::Operation;
 use crate::objects::counter::{Counter, update_amount};
-use crate::{Checker, History, Outcome, Verdict};
+use crate::{Checker, History, Operation, Outcome, Verdict};
 
 /// A checker for eventually consistent counters. It accepts the same operations as [`Counter`].
 #[derive(Clone, Copy, Debug, Default)]
@@ -51,13 +50,9 @@ impl Checker for PnCounter {
         };
         let reads = || operations.iter().filter(|operation| operation.f() == "read");
         // An early read may return any value, so it is dropped.
-        let dropped_events: BTreeSet<usize> = reads()
-            .filter(|read| is_before_settling(read))
-            .flat_map(|read| [Some(read.invoked_at), read.completed_at])
-            .flatten()
-            .collect();
-        let final_read_count = reads().filter(|read| !is_before_settling(read) && read.is_ok()).count();
-        if final_read_count == 0 {
+        let dropped_events: BTreeSet<usize> =
+            reads().filter(|read| is_before_settling(read)).flat_map(Operation::positions).collect();
+        if !reads().any(|read| !is_before_settling(read) && read.is_ok()) {
             return Verdict::vacuous("no read succeeded after the last increment");
         }
         let kept_events = history.events.iter().enumerate().filter(|(position, _)| !dropped_events.contains(position));

@@ -8,9 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::finding::Finding;
 use crate::finding::processes::{MemberAnomaly, MemberProblem};
-use crate::history::Operation;
-use crate::registers::monotonic::Monotonic;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::registers::monotonic::stop_positions_by_node;
+use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// A checker for group membership, with one group per key. `join` and `leave` take a member, and `leave` returns
 /// whether the member was present. `read` returns the list of members.
@@ -75,11 +74,10 @@ type Groups<'h> = BTreeMap<&'h Value, BTreeMap<&'h Value, Member<'h>>>;
 fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
     let mut groups = Groups::new();
     for operation in operations.iter().filter(|operation| matches!(operation.f(), "join" | "leave")) {
-        let member =
-            groups.entry(&operation.invocation.key).or_default().entry(&operation.invocation.value).or_default();
+        let member = groups.entry(operation.key()).or_default().entry(operation.argument()).or_default();
         let slot = if operation.f() == "join" { &mut member.join } else { &mut member.leave };
         if let Some(previous) = slot.replace(*operation) {
-            let (f, member, previous) = (operation.f(), &operation.invocation.value, previous.index());
+            let (f, member, previous) = (operation.f(), operation.argument(), previous.index());
             return Err(format!(
                 "#{}: a second {f} of {member} after #{previous}; each member may join and leave only once",
                 operation.index()
@@ -142,9 +140,9 @@ fn build_finding(
     let operations = related_ops.iter().chain([&read.operation]).map(Operation::index);
     let evidence = Evidence {
         steps: related_ops.iter().map(describe).chain(death_step).collect(),
-        ..Evidence::new(anomaly_name, &read.operation.invocation.key, operations)
+        ..Evidence::new(anomaly_name, read.operation.key(), operations)
     };
-    Finding::new(Box::new(MemberAnomaly { member: member.clone(), read: read.operation.index(), problem }), evidence)
+    Finding::new(MemberAnomaly { member: member.clone(), read: read.operation.index(), problem }, evidence)
 }
 
 impl Checker for Presence {
@@ -157,17 +155,17 @@ impl Checker for Presence {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
         let groups = try_verdict!(collect_groups(&operations).map_err(Verdict::undecided));
-        let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
+        let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
         let (empty_group, mut violations, mut decode_error) = (BTreeMap::new(), Vec::new(), None);
         let mut first_reads: BTreeMap<&Value, FinalRead<'_>> = BTreeMap::new();
         for operation in operations.iter().filter(|op| op.f() == "read" && op.index() >= self.settled_from) {
-            let Outcome::Ok(response) = operation.outcome() else { continue };
+            let Some(response) = operation.response() else { continue };
             let Some(listed_members) = response.as_list() else {
                 let reason = || format!("#{} returned {response}, which is not a list of members", operation.index());
                 decode_error.get_or_insert_with(reason);
                 continue;
             };
-            let key = &operation.invocation.key;
+            let key = operation.key();
             let read = FinalRead { operation: *operation, members: listed_members.iter().collect() };
             let violation = Presence::check_read(&read, groups.get(key).unwrap_or(&empty_group), &stops_by_node);
             let differing_read = first_reads.get(key).filter(|earlier_read| earlier_read.members != read.members);

@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 
 use crate::finding::Finding;
 use crate::finding::processes::PlacementAnomaly;
-use crate::history::Operation;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// A checker for singleton processes, with one process per key. `start` starts the process, and `where` returns the
 /// list of nodes that run it.
@@ -39,7 +38,7 @@ fn check_lookup(
         ([] | [_], ..) => return None,
         _ => ("runs-twice", PlacementAnomaly::RunsTwice { lookup: index, nodes: nodes.to_vec() }, vec![index]),
     };
-    Some(Finding::new(Box::new(anomaly), Evidence::new(anomaly_name, &lookup.invocation.key, operations)))
+    Some(Finding::new(anomaly, Evidence::new(anomaly_name, lookup.key(), operations)))
 }
 
 impl Checker for RunsOnce {
@@ -55,7 +54,7 @@ impl Checker for RunsOnce {
         let mut starts: BTreeMap<&Value, Operation<'_>> = BTreeMap::new();
         let mut first_lookups: BTreeMap<&Value, (Operation<'_>, &[Value])> = BTreeMap::new();
         for operation in &operations {
-            let (key, Outcome::Ok(response)) = (&operation.invocation.key, operation.outcome()) else { continue };
+            let (key, Outcome::Ok(response)) = (operation.key(), operation.outcome()) else { continue };
             if operation.f() == "start" {
                 starts.entry(key).or_insert(*operation);
             }

@@ -15,7 +15,7 @@ use crate::data::DataType;
 use crate::finding::Finding;
 use crate::finding::data::{SetAnomaly, SetProblem};
 use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
-use crate::{Checker, CompactHistory, Event, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, CompactHistory, Event, Evidence, History, Value, Verdict, sort};
 
 #[doc(hidden)]
 pub use crate::compat::in_objects_set_full::*;
@@ -133,7 +133,7 @@ impl SetFull {
         let (mut sets, mut scratch) = (collect_adds(events, &spans), OperationScratch::default());
         for span in spans {
             let operation = span.operation(events, &mut scratch);
-            let Outcome::Ok(response) = operation.outcome() else { continue };
+            let Some(response) = operation.response() else { continue };
             let refusal = response.as_refused();
             let returned_elements = match (operation.f(), refusal.unwrap_or(response)) {
                 ("read", Value::Nil) => &[],
@@ -145,7 +145,7 @@ impl SetFull {
                 }
                 _ => continue,
             };
-            set_for_key(&mut sets, &operation.invocation.key).record_read(span, returned_elements);
+            set_for_key(&mut sets, operation.key()).record_read(span, returned_elements);
         }
         for (key, elements) in &sets {
             for (element, stats) in elements.sorted_elements() {
@@ -225,7 +225,7 @@ fn collect_adds(events: &dyn Events, spans: &[Span]) -> BTreeMap<Value, SetState
     for span in spans {
         if *events.event_at(span.invoked_at as usize, &mut event_buffer).f == *"add" {
             let add = span.operation(events, &mut scratch);
-            let stats = set_for_key(&mut sets, &add.invocation.key).stats_mut(&add.invocation.value);
+            let stats = set_for_key(&mut sets, add.key()).stats_mut(add.argument());
             stats.record_add(*span, add.accepted_response().is_some(), add.had_no_effect());
         }
     }
@@ -265,9 +265,7 @@ impl Counts {
 
 impl Element {
     fn build_finding(&self, anomaly_name: &str, problem: SetProblem, read_index: u64, related_ops: &[u64]) -> Finding {
-        let mut operations: Vec<u64> = related_ops.iter().copied().chain([read_index]).collect();
-        operations.sort_unstable();
-        operations.dedup();
+        let operations = sort::unique(related_ops.iter().copied().chain([read_index]));
         let describe = |index: Option<u64>, text: &str| index.map(|index| format!("#{index} {text}"));
         let is_acknowledged = self.known.is_some() && self.known == self.added;
         let steps = [
@@ -285,7 +283,7 @@ impl Element {
             key: self.key.clone(),
             ..Evidence::new(anomaly_name, &Value::Nil, operations)
         };
-        Finding::new(Box::new(SetAnomaly { element: self.element.clone(), read: read_index, problem }), evidence)
+        Finding::new(SetAnomaly { element: self.element.clone(), read: read_index, problem }, evidence)
     }
 
     /// Returns the violations that involve this element.
@@ -326,13 +324,12 @@ impl Report {
 
     fn verdict_with_findings(&self, checker: SetFull, findings: &mut Vec<Finding>) -> Verdict {
         let SetFull { linearizable, settled_from } = checker;
-        let mut counts_by_anomaly: BTreeMap<String, usize> = BTreeMap::new();
-        let mut violations = Vec::new();
+        let mut violations: Vec<Finding> = Vec::new();
         for finding in self.elements.iter().flat_map(|element| element.violations(linearizable)) {
-            let count = counts_by_anomaly.entry(finding.evidence().anomaly.clone()).or_default();
-            *count += 1;
-            if *count <= MAX_REPORTS_PER_ANOMALY {
-                let may_lag = !linearizable && finding.evidence().anomaly == "lost";
+            let anomaly = &finding.evidence().anomaly;
+            if violations.iter().filter(|other| other.evidence().anomaly == *anomaly).count() < MAX_REPORTS_PER_ANOMALY
+            {
+                let may_lag = !linearizable && anomaly == "lost";
                 violations.push(finding.allow_stale_reads_until(settled_from.filter(|_| may_lag)));
             }
         }

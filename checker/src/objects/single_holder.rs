@@ -12,9 +12,8 @@ use super::name_retention::reported_holder;
 use crate::collect_map::CollectMap;
 use crate::finding::Finding;
 use crate::finding::processes::{HoldingPeriod, NameAnomaly};
-use crate::history::Operation;
-use crate::registers::monotonic::Monotonic;
-use crate::{Checker, Evidence, History, Value, Verdict};
+use crate::registers::monotonic::stop_positions_by_node;
+use crate::{Checker, Evidence, History, Operation, Value, Verdict};
 
 /// A checker for name registries, with one name per key. `claim` takes a process, and either returns that process or is
 /// refused. `read` returns the process that holds the name, or nil. Each process registers once, on its own node.
@@ -32,12 +31,7 @@ fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
     let mut observations_by_name: BTreeMap<&Value, Observations<'_>> = BTreeMap::new();
     for operation in operations {
         if let Some(holder) = reported_holder(operation).filter(|holder| !holder.is_nil()) {
-            observations_by_name
-                .entry(&operation.invocation.key)
-                .or_default()
-                .entry(holder)
-                .or_default()
-                .push(*operation);
+            observations_by_name.entry(operation.key()).or_default().entry(holder).or_default().push(*operation);
         }
     }
     observations_by_name
@@ -86,7 +80,7 @@ fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Optio
     })
 }
 
-fn two_holders_finding(name: &Value, [first_holder, second_holder]: [HoldInterval<'_, '_>; 2]) -> Finding {
+fn two_holders_finding(name: &Value, holders: [HoldInterval<'_, '_>; 2]) -> Finding {
     let describe = |observation: &&Operation<'_>| {
         let node = observation.invocation.node.as_deref().unwrap_or("a node");
         let process = observation.completion.map_or(&Value::Nil, |event| &event.value);
@@ -97,19 +91,15 @@ fn two_holders_finding(name: &Value, [first_holder, second_holder]: [HoldInterva
         first_seen_by: interval.first_completed.index(),
         last_seen_by: interval.last_invoked.index(),
     };
-    let mut observations = vec![
-        first_holder.first_completed,
-        first_holder.last_invoked,
-        second_holder.first_completed,
-        second_holder.last_invoked,
-    ];
+    let mut observations: Vec<_> =
+        holders.iter().flat_map(|holder| [holder.first_completed, holder.last_invoked]).collect();
     crate::sort::by_key(&mut observations, |observation| observation.index());
     observations.dedup_by_key(|observation| observation.index());
     let evidence = Evidence {
         steps: observations.iter().map(describe).collect(),
         ..Evidence::new("two-holders", name, observations.iter().map(|observation| observation.index()))
     };
-    Finding::new(Box::new(NameAnomaly::TwoHolders([first_holder, second_holder].map(to_tenure))), evidence)
+    Finding::new(NameAnomaly::TwoHolders(holders.map(to_tenure)), evidence)
 }
 
 /// Finds a read that returned a process whose node had been stopped after the process held the name and before the read
@@ -117,7 +107,8 @@ fn two_holders_finding(name: &Value, [first_holder, second_holder]: [HoldInterva
 fn find_dead_holder(
     home_nodes: &BTreeMap<(&Value, &Value), &str>,
     stops_by_node: &BTreeMap<&str, Vec<usize>>,
-    (name, observations): (&Value, &Observations<'_>),
+    name: &Value,
+    observations: &Observations<'_>,
 ) -> Option<Finding> {
     observations.iter().find_map(|(process, observations)| {
         let node = *home_nodes.get(&(name, *process))?;
@@ -127,22 +118,17 @@ fn find_dead_holder(
             .iter()
             .find(|stop_position| Some(**stop_position) > first_observation.completed_at)?;
         let read = observations.iter().find(|observation| observation.invoked_at > stop_position)?;
-        let (observed_index, read_index) = (first_observation.index(), read.index());
+        let (observed_by, read) = (first_observation.index(), read.index());
         let evidence = Evidence {
             steps: vec![
-                format!("#{observed_index}: {process} on {node} holds {name}"),
+                format!("#{observed_by}: {process} on {node} holds {name}"),
                 format!("{node} was then stopped, which killed {process}"),
-                format!("#{read_index}, which started later, got a response from {process}"),
+                format!("#{read}, which started later, got a response from {process}"),
             ],
-            ..Evidence::new("dead-holder", name, [observed_index, read_index])
+            ..Evidence::new("dead-holder", name, [observed_by, read])
         };
-        let anomaly = NameAnomaly::DeadHolder {
-            process: (*process).clone(),
-            node: node.to_owned(),
-            observed_by: observed_index,
-            read: read_index,
-        };
-        Some(Finding::new(Box::new(anomaly), evidence))
+        let anomaly = NameAnomaly::DeadHolder { process: (*process).clone(), node: node.to_owned(), observed_by, read };
+        Some(Finding::new(anomaly, evidence))
     })
 }
 
@@ -157,13 +143,13 @@ impl Checker for SingleHolder {
         let operations = try_verdict!(history.operations());
         let observations_by_name = collect_observations(&operations);
         let mut violations = Vec::new();
-        let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
+        let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
         let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation);
         let home_nodes =
             claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect_map();
         for (name, observations) in &observations_by_name {
             violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));
-            violations.extend(find_dead_holder(&home_nodes, &stops_by_node, (name, observations)));
+            violations.extend(find_dead_holder(&home_nodes, &stops_by_node, name, observations));
         }
         let has_enough_observations =
             observations_by_name.values().any(|observations| observations.values().map(Vec::len).sum::<usize>() > 2);

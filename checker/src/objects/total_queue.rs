@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::finding::Finding;
 use crate::finding::data::QueueAnomaly;
 use crate::history::PairingError;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict, sort};
 
 /// A checker for queues. `enqueue` takes a value, `dequeue` returns a value, and `drain` returns the list of all
 /// remaining values.
@@ -48,16 +48,17 @@ pub struct Counts {
 }
 
 /// The enqueues of one value, grouped by outcome, and the operations that dequeued it.
-#[derive(Default)]
-struct ValueHistory {
-    acked_enqueues: Vec<u64>,
-    pending_enqueues: Vec<u64>,
-    failed_enqueues: Vec<u64>,
-    dequeues: Vec<u64>,
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ValueHistory {
+    pub(crate) acked_enqueues: Vec<u64>,
+    /// The enqueues with an unknown outcome.
+    pub(crate) pending_enqueues: Vec<u64>,
+    pub(crate) failed_enqueues: Vec<u64>,
+    pub(crate) dequeues: Vec<u64>,
 }
 
 impl ValueHistory {
-    fn possible_enqueue_count(&self) -> usize {
+    pub(crate) fn possible_enqueue_count(&self) -> usize {
         self.acked_enqueues.len() + self.pending_enqueues.len()
     }
 
@@ -69,7 +70,7 @@ impl ValueHistory {
         self.excess_dequeue_count() > 0 && self.possible_enqueue_count() > 0
     }
 
-    fn lost_count(&self) -> usize {
+    pub(crate) fn lost_count(&self) -> usize {
         self.acked_enqueues.len().saturating_sub(self.dequeues.len())
     }
 }
@@ -92,10 +93,10 @@ fn collect_value_histories(
 ) -> Result<(ValueHistories<'_>, BTreeMap<&Value, PendingRemovals>), PairingError> {
     let (mut histories, mut pending_removals) = (ValueHistories::new(), BTreeMap::<_, PendingRemovals>::new());
     for operation in history.operations()? {
-        let (key, index) = (&operation.invocation.key, operation.index());
+        let (key, index) = (operation.key(), operation.index());
         match (operation.f(), operation.outcome()) {
             ("enqueue", outcome) => {
-                let value_history = histories.entry((key, &operation.invocation.value)).or_default();
+                let value_history = histories.entry((key, operation.argument())).or_default();
                 match outcome {
                     _ if operation.had_no_effect() => value_history.failed_enqueues.push(index),
                     Outcome::Ok(_) => value_history.acked_enqueues.push(index),
@@ -140,21 +141,19 @@ impl TotalQueue {
 }
 
 fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_drain: Option<u64>) -> Option<Finding> {
-    let dequeues = value_history.dequeues.clone();
-    let (anomaly_name, mut operations) = if value_history.lost_count() > 0 {
-        ("lost", value_history.acked_enqueues.clone())
+    let ValueHistory { acked_enqueues, pending_enqueues, failed_enqueues, dequeues } = value_history;
+    let (anomaly_name, operations) = if value_history.lost_count() > 0 {
+        ("lost", acked_enqueues.clone())
     } else if value_history.excess_dequeue_count() == 0 {
         return None;
     } else if value_history.possible_enqueue_count() == 0 {
-        ("unexpected", [&value_history.failed_enqueues[..], &dequeues].concat())
+        ("unexpected", [&failed_enqueues[..], dequeues].concat())
     } else {
-        ("duplicated", [&value_history.acked_enqueues[..], &value_history.pending_enqueues, &dequeues].concat())
+        ("duplicated", [&acked_enqueues[..], pending_enqueues, dequeues].concat())
     };
-    operations.sort_unstable();
-    operations.dedup();
-    let enqueue_steps = value_history.acked_enqueues.iter().map(|index| format!("#{index} enqueued {value}"));
-    let pending_steps =
-        value_history.pending_enqueues.iter().map(|index| format!("#{index} may have enqueued {value}"));
+    let operations = sort::unique(operations);
+    let enqueue_steps = acked_enqueues.iter().map(|index| format!("#{index} enqueued {value}"));
+    let pending_steps = pending_enqueues.iter().map(|index| format!("#{index} may have enqueued {value}"));
     let evidence = Evidence {
         steps: enqueue_steps
             .chain(pending_steps)
@@ -165,13 +164,10 @@ fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_dr
     };
     let anomaly = QueueAnomaly {
         message: value.clone(),
-        acknowledged_enqueues: value_history.acked_enqueues.clone(),
-        indeterminate_enqueues: value_history.pending_enqueues.clone(),
-        failed_enqueues: value_history.failed_enqueues.clone(),
-        dequeues,
-        drain: last_drain.filter(|last_drain| value_history.acked_enqueues.iter().all(|enqueue| enqueue < last_drain)),
+        history: value_history.clone(),
+        drain: last_drain.filter(|last_drain| acked_enqueues.iter().all(|enqueue| enqueue < last_drain)),
     };
-    Some(Finding::new(Box::new(anomaly), evidence))
+    Some(Finding::new(anomaly, evidence))
 }
 
 impl Checker for TotalQueue {

@@ -20,28 +20,21 @@ impl Checker for Unique {
             let Some(completion) = operation.completion.filter(|event| event.kind == Kind::Ok) else { continue };
             requests_by_id.entry((&completion.key, &completion.value)).or_default().push(operation.index());
         }
-        let duplicates: Vec<Evidence> = requests_by_id
-            .iter()
-            .filter(|(_, requests)| requests.len() > 1)
-            .map(|((key, value), requests)| build_evidence(key, value, requests))
-            .collect();
-        Verdict::from_violations(duplicates, None, || {
+        let duplicates =
+            requests_by_id.iter().filter_map(|((key, value), requests)| find_duplicate(key, value, requests));
+        Verdict::from_violations(duplicates.collect(), None, || {
             Verdict::vacuous_if(requests_by_id.is_empty(), "no ID was generated")
         })
     }
 }
 
-fn build_evidence(key: &Value, value: &Value, requests: &[u64]) -> Evidence {
-    Evidence {
-        summary: format!(
-            "#{} and #{} both received {value} ({} times in total)",
-            requests[0],
-            requests[1],
-            requests.len()
-        ),
+fn find_duplicate(key: &Value, value: &Value, requests: &[u64]) -> Option<Evidence> {
+    let [first, second] = *requests.first_chunk()?;
+    Some(Evidence {
+        summary: format!("#{first} and #{second} both received {value} ({} times in total)", requests.len()),
         steps: requests.iter().map(|index| format!("#{index} received {value}")).collect(),
-        ..Evidence::new("duplicated", key, [requests[0], requests[1]])
-    }
+        ..Evidence::new("duplicated", key, [first, second])
+    })
 }
 
 #[cfg(test)]

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use crate::collect_map::CollectMap;
 use crate::finding::Finding;
 use crate::finding::processes::WordCountAnomaly;
-use crate::history::Operation;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// A checker for word-count jobs, with one job per key. `submit` takes a text. `read` returns a map from words to
 /// counts, or nil if the job does not exist.
@@ -18,10 +17,11 @@ pub struct WordCount;
 type WordCounts<'h> = BTreeMap<&'h str, i64>;
 
 fn count_words(text: &str) -> WordCounts<'_> {
-    text.split_whitespace().fold(WordCounts::new(), |mut counts, word| {
+    let mut counts = WordCounts::new();
+    for word in text.split_whitespace() {
         *counts.entry(word).or_default() += 1;
-        counts
-    })
+    }
+    counts
 }
 
 /// Parses the counts in a read's response. Returns `None` for anything that is not a map of counts.
@@ -62,7 +62,7 @@ fn check_read(
             Some(("lost", WordCountAnomaly::Lost { submit: submit.index(), earlier_read, read: read_index }))
         }
         (Some(submit), Some(reported_counts)) => {
-            let text = submit.invocation.value.as_text().unwrap_or_default();
+            let text = submit.argument().as_text().unwrap_or_default();
             let (word, expected_count, actual_count) = find_miscount(&count_words(text), reported_counts)?;
             let anomaly_name = if actual_count > expected_count { "double-counted" } else { "under-counted" };
             let (submit, word) = (submit.index(), word.to_owned());
@@ -84,22 +84,21 @@ impl Checker for WordCount {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
         let ops_named = |f: &'static str| operations.iter().filter(move |operation| operation.f() == f);
-        let submits: BTreeMap<&Value, &Operation<'_>> =
-            ops_named("submit").map(|op| (&op.invocation.key, op)).collect_map();
+        let submits: BTreeMap<&Value, &Operation<'_>> = ops_named("submit").map(|op| (op.key(), op)).collect_map();
         if submits.len() < ops_named("submit").count() {
             return Verdict::undecided("a job was submitted twice; job names must be unique");
         }
         let (mut violations, mut decode_error) = (Vec::new(), None);
         let mut first_reads: BTreeMap<&Value, &Operation<'_>> = BTreeMap::new();
         for read in ops_named("read") {
-            let Outcome::Ok(response) = read.outcome() else { continue };
+            let Some(response) = read.response() else { continue };
             let counts = parse_counts(response);
             if counts.is_none() && !response.is_nil() {
                 decode_error
                     .get_or_insert_with(|| format!("#{}: {response} is not a map from words to counts", read.index()));
                 continue;
             }
-            let (key, counts) = (&read.invocation.key, counts.as_ref());
+            let (key, counts) = (read.key(), counts.as_ref());
             let (submit, earlier_read) = (submits.get(key).copied(), first_reads.get(key).copied());
             if let Some((anomaly_name, anomaly)) = check_read(submit, earlier_read, read, counts) {
                 violations.push(build_finding(anomaly_name, anomaly, submit, earlier_read, read));
@@ -123,9 +122,9 @@ fn build_finding(
 ) -> Finding {
     let earlier_read = earlier_read.filter(|_| matches!(anomaly, WordCountAnomaly::Lost { earlier_read: Some(_), .. }));
     let operations = submit.into_iter().chain(earlier_read).chain([read]).map(Operation::index);
-    let mut evidence = Evidence::new(anomaly_name, &read.invocation.key, operations);
+    let mut evidence = Evidence::new(anomaly_name, read.key(), operations);
     evidence.operations.sort_unstable();
-    Finding::new(Box::new(anomaly), evidence)
+    Finding::new(anomaly, evidence)
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::happens_before::bad_pattern;
 use crate::models::register::{CLEAR_OPERATION, Register, RegisterOp, RegisterRet, RegisterSpec};
 use crate::models::{Model, NilReads, Specification};
 use crate::{History, Operation, Outcome, Value, Verdict};
@@ -51,10 +52,7 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
     for operation in operations.iter().filter(|operation| operation.outcome() != Outcome::Fail) {
         let decoded = specification.decode(operation).map_err(|error| Verdict::undecided(error.to_string()))?;
         if let Some((op, ret)) = decoded {
-            let key = specification.key(operation);
-            let (index, process) = (operation.index(), operation.process());
-            let node = operation.invocation.node.as_deref();
-            let completion_index = operation.completion.map(|event| event.index);
+            let process = operation.process();
             let incarnation = *current_incarnations.entry(process).or_insert_with(|| {
                 incarnation_count += 1;
                 incarnation_count
@@ -63,12 +61,12 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
                 current_incarnations.remove(&process);
             }
             accesses.push(Access {
-                index,
+                index: operation.index(),
                 process,
                 incarnation,
-                key,
-                node,
-                completion_index,
+                key: operation.key(),
+                node: operation.invocation.node.as_deref(),
+                completion_index: operation.completion.map(|event| event.index),
                 op,
                 ret,
                 found_empty: false,
@@ -76,15 +74,6 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
         }
     }
     Ok(accesses)
-}
-
-/// The reason that reads could not be matched to the writes that they observed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum SourceError {
-    /// The history does not contain enough information. Holds an explanation.
-    Undecided(String),
-    /// No order can explain an access. Holds the name of the bad pattern and the position of the access.
-    BadPattern(&'static str, usize),
 }
 
 /// Turns the repeated creates of a value into one write, which all of them observe. The history does not show which of
@@ -120,13 +109,11 @@ pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Acces
     let is_observed =
         |access: &Access<'_>| access.written_value().is_some_and(|new| observed_values.contains(&(access.key, new)));
     let keep_flags: Vec<bool> = accesses.iter().map(|access| !access.is_pending() || is_observed(access)).collect();
-    let unique_create_flags = find_unique_creates(&accesses);
-    accesses
-        .iter_mut()
-        .zip(unique_create_flags)
-        .for_each(|(access, is_unique_create)| access.found_empty = is_unique_create);
+    for (is_unique_create, access) in find_unique_creates(&accesses).into_iter().zip(&mut accesses) {
+        access.found_empty = is_unique_create;
+    }
     let mut keep_flags = keep_flags.into_iter();
-    accesses.retain(|_| keep_flags.next().is_some_and(|should_keep| should_keep));
+    accesses.retain(|_| keep_flags.next() == Some(true));
     accesses
 }
 
@@ -146,7 +133,7 @@ fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
 
 /// Returns the position of the write that each access observed. An entry is `None` if the access observed the initial
 /// value or nothing.
-pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, SourceError> {
+pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, Verdict> {
     let mut writers: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
     for (position, access) in accesses.iter().enumerate() {
         if !access.is_fully_described_by_values() {
@@ -154,7 +141,7 @@ pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Re
                 "#{} is a create or delete, but this model needs every written value to be unique",
                 access.index
             );
-            return Err(SourceError::Undecided(reason));
+            return Err(Verdict::undecided(reason));
         }
         let Some(written_value) = access.written_value() else { continue };
         if written_value == initial || writers.insert((access.key, written_value), position).is_some() {
@@ -162,14 +149,14 @@ pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Re
                 "#{} wrote {written_value} a second time, but this model needs every written value to be unique",
                 access.index
             );
-            return Err(SourceError::Undecided(reason));
+            return Err(Verdict::undecided(reason));
         }
     }
     let source_of = |(position, access): (usize, &Access<'_>)| match access.observed_value() {
-        _ if access.is_bogus_refusal() => Err(SourceError::BadPattern("BogusRefusal", position)),
+        _ if access.is_bogus_refusal() => Err(bad_pattern("BogusRefusal", &[position], accesses)),
         Some(observed_value) if observed_value != initial => {
             let writer = writers.get(&(access.key, observed_value)).copied();
-            writer.map(Some).ok_or(SourceError::BadPattern("ThinAirRead", position))
+            writer.map(Some).ok_or_else(|| bad_pattern("ThinAirRead", &[position], accesses))
         }
         _ => Ok(None),
     };
@@ -179,15 +166,6 @@ pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Re
 /// Returns the verdict for accesses that violate nothing. It is vacuous if none of them observed a value.
 pub(crate) fn pass_verdict(accesses: &[Access<'_>]) -> Verdict {
     Verdict::vacuous_if(accesses.iter().all(|access| access.observed_value().is_none()), "nothing was read")
-}
-
-/// Describes why [`find_source_writes`] rejected an access.
-pub(crate) fn describe_bad_pattern(pattern: &str, access: &Access<'_>) -> String {
-    if pattern == "BogusRefusal" {
-        format!("#{} was refused although the current value was the one that it expected", access.index)
-    } else {
-        format!("#{} returned a value that was never written", access.index)
-    }
 }
 
 impl Access<'_> {
@@ -215,7 +193,7 @@ impl Access<'_> {
 
     /// Returns the value that the access writes if it takes effect.
     pub(crate) fn written_value(&self) -> Option<&Value> {
-        self.op.written_value().filter(|_| !matches!(self.ret, Some(RegisterRet::Refused(_))))
+        self.op.stored_value(self.ret.as_ref())
     }
 
     /// Returns whether the access and its response are legal while the register holds `current`.

@@ -13,9 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{Budget, Limits};
 use crate::registers::access::pass_verdict;
-use crate::registers::happens_before::{
-    CausalOrder, CheckError, VectorClocks, check_order, decode_with_sources, successors,
-};
+use crate::registers::happens_before::{CausalOrder, VectorClocks, check_order, decode_with_sources, successors};
 use crate::txn::graph::Graph;
 use crate::{Cause, Checker, History, Value, Verdict};
 
@@ -52,22 +50,16 @@ struct ProcessView<'o, 'a, 'h> {
 }
 
 impl ProcessView<'_, '_, '_> {
-    fn check_reads(mut self, budget: &Budget) -> Result<(), CheckError> {
+    fn check_reads(mut self, budget: &Budget) -> Result<(), Verdict> {
         while let Some(read) = self.unchecked_reads.pop_first() {
             budget.check_deadline()?;
             let visible_writes: Vec<usize> = self.order.latest_visible_writes(&self.clocks, read).collect();
             for write in visible_writes {
-                let happens_before = |first, second| self.order.happens_before_in(&self.clocks, first, second);
-                match self.order.source_writes[read] {
-                    None => return Err(CheckError::Violation(("WriteHBInitRead", vec![write, read]))),
-                    Some(source) if source == write || happens_before(write, source) => {}
-                    Some(source) if happens_before(source, write) => {
-                        return Err(CheckError::Violation(("CyclicHB", vec![source, write, read])));
-                    }
-                    Some(source) => {
-                        self.implied_successors.entry(write).or_default().push(source);
-                        self.propagate_clock(write, source, budget)?;
-                    }
+                if let Some(source) =
+                    self.order.find_conflict(&self.clocks, read, write, ["WriteHBInitRead", "CyclicHB"])?
+                {
+                    self.implied_successors.entry(write).or_default().push(source);
+                    self.propagate_clock(write, source, budget)?;
                 }
             }
         }
@@ -97,7 +89,7 @@ impl ProcessView<'_, '_, '_> {
 }
 
 impl Causal {
-    fn find_bad_pattern(&self, order: &mut CausalOrder<'_, '_>, budget: &Budget) -> Result<(), CheckError> {
+    fn find_bad_pattern(&self, order: &mut CausalOrder<'_, '_>, budget: &Budget) -> Result<(), Verdict> {
         let conflicts = order.check_causal_patterns(budget)?;
         if !self.memory || conflicts.is_empty() {
             return Ok(());

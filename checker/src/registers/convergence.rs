@@ -10,7 +10,7 @@
 
 use crate::limits::{Budget, Limits};
 use crate::registers::access::pass_verdict;
-use crate::registers::happens_before::{CheckError, check_order, decode_with_sources};
+use crate::registers::happens_before::{check_order, decode_with_sources};
 use crate::{Checker, History, Value, Verdict};
 
 /// A checker for causal convergence of registers. All keys are checked together, and all written values must be
@@ -38,10 +38,7 @@ impl Checker for Convergence {
         let (accesses, source_writes) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
         check_order(&accesses, source_writes, 1, &budget, |order| {
             let conflicts = order.check_causal_patterns(&budget)?;
-            match order.find_cycle("CyclicCF", &conflicts) {
-                Some(cycle) => Err(CheckError::Violation(cycle)),
-                None => Ok(pass_verdict(&accesses)),
-            }
+            Ok(order.find_cycle("CyclicCF", &conflicts).unwrap_or_else(|| pass_verdict(&accesses)))
         })
     }
 }

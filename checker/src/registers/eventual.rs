@@ -235,7 +235,7 @@ fn build_finding(
     let operations = op_descriptions.iter().map(|(index, _)| *index);
     let steps = op_descriptions.iter().map(|(index, description)| format!("#{index} {description}")).collect();
     let evidence = Evidence { steps, ..Evidence::new(anomaly_name, key, operations).sorted() };
-    Finding::new(Box::new(anomaly), evidence)
+    Finding::new(anomaly, evidence)
 }
 
 #[cfg(test)]

@@ -5,29 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use super::access::{
-    self, Access, SourceError, decode_accesses, describe_bad_pattern, drop_unobserved_writes, find_source_writes,
-};
+use super::access::{self, Access, decode_accesses, drop_unobserved_writes, find_source_writes};
 use crate::history::compact::to_u32;
 use crate::limits::Budget;
 use crate::txn::cycles::{find_shortest_cycle, format_cycle};
 use crate::txn::graph::{Graph, GraphBuilder, PROCESS, WR, WW};
 use crate::{Cause, Evidence, History, Value, Verdict};
-
-/// The name of a bad pattern, and the positions of its accesses in explanation order.
-pub(super) type BadPattern = (&'static str, Vec<usize>);
-
-/// The reason that a check ended early.
-pub(super) enum CheckError {
-    Violation(BadPattern),
-    Unknown(Cause),
-}
-
-impl From<Cause> for CheckError {
-    fn from(cause: Cause) -> CheckError {
-        CheckError::Unknown(cause)
-    }
-}
 
 /// One vector clock per access. Each entry counts the accesses of one process that are in the access's causal past.
 #[derive(Default)]
@@ -73,16 +56,11 @@ pub(super) fn decode_with_sources<'h>(
     budget: &Budget,
 ) -> Result<(Vec<Access<'h>>, Vec<Option<usize>>), Verdict> {
     let accesses = decode_within_budget(history, initial, budget)?;
-    budget.check_deadline().map_err(Verdict::Unknown)?;
+    budget.check_deadline()?;
     let accesses = drop_unobserved_writes(access::merge_repeated_creates(accesses));
-    budget.check_deadline().map_err(Verdict::Unknown)?;
-    match find_source_writes(&accesses, initial) {
-        Ok(source_writes) => Ok((accesses, source_writes)),
-        Err(SourceError::Undecided(reason)) => Err(Verdict::undecided(reason)),
-        Err(SourceError::BadPattern(pattern, position)) => {
-            Err(Verdict::Invalid(vec![pattern_evidence(pattern, &[position], &accesses)]))
-        }
-    }
+    budget.check_deadline()?;
+    let source_writes = find_source_writes(&accesses, initial)?;
+    Ok((accesses, source_writes))
 }
 
 /// Returns the accesses of a history, unless they would exceed the memory limit.
@@ -91,7 +69,7 @@ pub(super) fn decode_within_budget<'h>(
     initial: &Value,
     budget: &Budget,
 ) -> Result<Vec<Access<'h>>, Verdict> {
-    budget.memory_limit_cause(access::memory_bytes(history)).map_or(Ok(()), |cause| Err(Verdict::Unknown(cause)))?;
+    budget.check_memory(access::memory_bytes(history))?;
     decode_accesses(history, initial)
 }
 
@@ -102,18 +80,11 @@ pub(super) fn check_order(
     source_writes: Vec<Option<usize>>,
     clock_count: usize,
     budget: &Budget,
-    check: impl FnOnce(&mut CausalOrder<'_, '_>) -> Result<Verdict, CheckError>,
+    check: impl FnOnce(&mut CausalOrder<'_, '_>) -> Result<Verdict, Verdict>,
 ) -> Verdict {
     let mut order = CausalOrder::new(accesses, source_writes);
-    if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(clock_count)) {
-        return Verdict::Unknown(cause);
-    }
-    check(&mut order).unwrap_or_else(|error| match error {
-        CheckError::Violation((pattern, positions)) => {
-            Verdict::Invalid(vec![pattern_evidence(pattern, &positions, accesses)])
-        }
-        CheckError::Unknown(cause) => Verdict::Unknown(cause),
-    })
+    try_verdict!(budget.check_memory(order.memory_bytes(clock_count)));
+    try_verdict!(check(&mut order))
 }
 
 /// Returns the accesses that directly follow the access at `position` in a dependency graph.
@@ -138,18 +109,17 @@ pub(super) struct CausalOrder<'a, 'h> {
 
 impl<'a, 'h> CausalOrder<'a, 'h> {
     pub(super) fn new(accesses: &'a [Access<'h>], source_writes: Vec<Option<usize>>) -> CausalOrder<'a, 'h> {
-        let mut processes: BTreeMap<usize, (usize, u32, usize)> = BTreeMap::new();
+        let mut processes: BTreeMap<usize, (usize, u32, Option<usize>)> = BTreeMap::new();
         let (mut process_seq, mut previous_access) =
             (Vec::with_capacity(accesses.len()), Vec::with_capacity(accesses.len()));
         let mut writes_by_key: BTreeMap<&Value, BTreeMap<usize, Vec<usize>>> = BTreeMap::new();
         for (position, access) in accesses.iter().enumerate() {
             let next_id = processes.len();
             let (process, access_count, last_position) =
-                processes.entry(access.incarnation).or_insert((next_id, 0, usize::MAX));
+                processes.entry(access.incarnation).or_insert((next_id, 0, None));
             *access_count += 1;
             process_seq.push((*process, *access_count));
-            previous_access.push((*last_position != usize::MAX).then_some(*last_position));
-            *last_position = position;
+            previous_access.push(last_position.replace(position));
             if access.written_value().is_some() {
                 writes_by_key.entry(access.key).or_default().entry(*process).or_default().push(position);
             }
@@ -176,7 +146,7 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
     }
 
     /// Like `happens_before`, but uses the given clocks.
-    pub(super) fn happens_before_in(&self, clocks: &VectorClocks, first: usize, second: usize) -> bool {
+    fn happens_before_in(&self, clocks: &VectorClocks, first: usize, second: usize) -> bool {
         let (process, seq) = self.process_seq[first];
         first != second && clocks.get(second)[process] >= seq
     }
@@ -199,19 +169,18 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         graph
     }
 
-    /// Returns a shortest cycle in the dependency graph, labeled with `pattern`.
-    pub(super) fn find_cycle(&self, pattern: &'static str, conflicts: &[(usize, usize)]) -> Option<BadPattern> {
+    /// Reports a shortest cycle in the dependency graph, labeled with `pattern`.
+    pub(super) fn find_cycle(&self, pattern: &str, conflicts: &[(usize, usize)]) -> Option<Verdict> {
         let cycle = find_shortest_cycle(&self.dependency_graph(conflicts).build())?;
-        Some((pattern, cycle.iter().map(|step| step.from as usize).collect()))
+        let positions: Vec<usize> = cycle.iter().map(|step| step.from as usize).collect();
+        Some(bad_pattern(pattern, &positions, self.accesses))
     }
 
     /// Computes the vector clocks, including the extra edges in `extra_edges`. Returns `false` if the graph has a
     /// cycle.
     pub(super) fn compute_clocks(&mut self, extra_edges: &[(usize, usize)], budget: &Budget) -> Result<bool, Cause> {
         let graph = self.dependency_graph(extra_edges).build();
-        let successors = |position| successors(&graph, position);
-        let mut in_degree = vec![0_u32; self.accesses.len()];
-        (0..self.accesses.len()).flat_map(successors).for_each(|next| in_degree[next] += 1);
+        let mut in_degree = graph.in_degrees();
         let mut ready_accesses: Vec<usize> =
             (0..self.accesses.len()).filter(|position| in_degree[*position] == 0).collect();
         self.clocks = VectorClocks {
@@ -224,7 +193,7 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
             visited_count += 1;
             let (process, seq) = self.process_seq[position];
             self.clocks.entries[position * self.process_count + process] = seq;
-            for next in successors(position) {
+            for next in successors(&graph, position) {
                 self.clocks.merge(next, position);
                 in_degree[next] -= 1;
                 if in_degree[next] == 0 {
@@ -262,21 +231,35 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         })
     }
 
+    /// Returns the write that `read` observed, if `clocks` do not yet order it after `write`, which the read sees.
+    /// Fails with the first of the two patterns if the read returned the initial value, and with the second if `write`
+    /// overwrote the observed write.
+    pub(super) fn find_conflict(
+        &self,
+        clocks: &VectorClocks,
+        read: usize,
+        write: usize,
+        [initial_read, stale_read]: [&str; 2],
+    ) -> Result<Option<usize>, Verdict> {
+        match self.source_writes[read] {
+            None => Err(bad_pattern(initial_read, &[write, read], self.accesses)),
+            Some(source) if source == write || self.happens_before_in(clocks, write, source) => Ok(None),
+            Some(source) if self.happens_before_in(clocks, source, write) => {
+                Err(bad_pattern(stale_read, &[source, write, read], self.accesses))
+            }
+            source => Ok(source),
+        }
+    }
+
     /// Returns `(write, source)` pairs, where a read shows that `write` must precede the write that it observed. Fails
     /// if a read violates causality.
-    fn find_write_conflicts(&self, budget: &Budget) -> Result<Vec<(usize, usize)>, CheckError> {
+    fn find_write_conflicts(&self, budget: &Budget) -> Result<Vec<(usize, usize)>, Verdict> {
         let mut conflicts = Vec::new();
         for (read, _) in self.accesses.iter().enumerate().filter(|(_, access)| access.observed_value().is_some()) {
             budget.check_deadline()?;
             for write in self.latest_visible_writes(&self.clocks, read) {
-                match self.source_writes[read] {
-                    None => return Err(CheckError::Violation(("WriteCOInitRead", vec![write, read]))),
-                    Some(source) if source == write || self.happens_before(write, source) => {}
-                    Some(source) if self.happens_before(source, write) => {
-                        return Err(CheckError::Violation(("WriteCORead", vec![source, write, read])));
-                    }
-                    Some(source) => conflicts.push((write, source)),
-                }
+                let source = self.find_conflict(&self.clocks, read, write, ["WriteCOInitRead", "WriteCORead"])?;
+                conflicts.extend(source.map(|source| (write, source)));
             }
         }
         Ok(conflicts)
@@ -284,27 +267,30 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
 
     /// Computes the vector clocks and searches for the bad patterns of causal consistency. On success, returns the
     /// pairs of writes that reads force into an order, older write first.
-    pub(super) fn check_causal_patterns(&mut self, budget: &Budget) -> Result<Vec<(usize, usize)>, CheckError> {
+    pub(super) fn check_causal_patterns(&mut self, budget: &Budget) -> Result<Vec<(usize, usize)>, Verdict> {
         // A compare-and-set whose new value equals its expected value observes its own write.
         if let Some(self_read) =
             (0..self.accesses.len()).find(|position| self.source_writes[*position] == Some(*position))
         {
-            return Err(CheckError::Violation(("CyclicCO", vec![self_read, self_read])));
+            return Err(bad_pattern("CyclicCO", &[self_read, self_read], self.accesses));
         }
         if !self.compute_clocks(&[], budget)? {
             let cycle = self.find_cycle("CyclicCO", &[]);
-            return Err(CheckError::Violation(cycle.expect("an operation that precedes itself is on a cycle")));
+            return Err(cycle.expect("an operation that precedes itself is on a cycle"));
         }
         self.find_write_conflicts(budget)
     }
 }
 
-/// Builds the evidence for a bad pattern that involves the accesses at the given positions.
-fn pattern_evidence(pattern: &str, positions: &[usize], accesses: &[Access<'_>]) -> Evidence {
+/// Returns the verdict for a bad pattern, given the positions of its accesses in explanation order.
+pub(super) fn bad_pattern(pattern: &str, positions: &[usize], accesses: &[Access<'_>]) -> Verdict {
     let operations: Vec<u64> = positions.iter().map(|&access_position| accesses[access_position].index).collect();
     let label = |access_position: usize| format!("#{}", accesses[access_position].index);
     let summary = match *positions {
-        [only_position] => describe_bad_pattern(pattern, &accesses[only_position]),
+        [write] if pattern == "BogusRefusal" => {
+            format!("{} was refused although the current value was the one that it expected", label(write))
+        }
+        [read] => format!("{} returned a value that was never written", label(read)),
         [write, read] if pattern.ends_with("InitRead") => {
             format!("{} happened before {}, which still returned the initial value", label(write), label(read))
         }
@@ -324,7 +310,7 @@ fn pattern_evidence(pattern: &str, positions: &[usize], accesses: &[Access<'_>])
         }
     };
     let steps = positions.iter().map(|&access_position| accesses[access_position].describe()).collect();
-    Evidence { summary, steps, ..Evidence::new(pattern, &Value::Nil, operations).sorted() }
+    Verdict::Invalid(vec![Evidence { summary, steps, ..Evidence::new(pattern, &Value::Nil, operations).sorted() }])
 }
 
 #[cfg(test)]

@@ -64,9 +64,8 @@ impl ModelVerdicts {
         let causal = Convergence { initial: initial.clone(), limits: *limits };
         if matches!(linearizable.verdict, Verdict::Valid { .. }) {
             let weaker_models = ["sequential", causal.name()].into_iter().chain(sessions.iter().map(Checker::name));
-            let weaker_models: Vec<ModelVerdict> =
-                weaker_models.map(|model| implied_verdict(model, &linearizable)).collect();
-            return ModelVerdicts { rungs: std::iter::once(linearizable).chain(weaker_models).collect() };
+            let weaker_models = weaker_models.map(|model| implied_verdict(model, &linearizable));
+            return ModelVerdicts { rungs: std::iter::once(linearizable.clone()).chain(weaker_models).collect() };
         }
         let mut sessions: Vec<ModelVerdict> = sessions.iter().map(|session| run_checker(session)).collect();
         let violated_session = sessions.iter().find(|session| session.verdict.is_invalid());

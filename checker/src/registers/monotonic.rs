@@ -11,8 +11,7 @@ use std::sync::Arc;
 use crate::collect_map::CollectMap;
 use crate::finding::Finding;
 use crate::finding::data::CounterAnomaly;
-use crate::history::Operation;
-use crate::{Actor, Checker, Event, Evidence, History, Outcome, Value, Verdict};
+use crate::{Actor, Checker, Event, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// A checker for monotonic reads. Reads must return integers.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,30 +28,28 @@ struct CompletedRead {
     value: i64,
 }
 
-impl Monotonic {
-    /// Returns the history positions of the faults that stop `node`. A fault event matches if it is attributed to the
-    /// node, or if it has no node and its text names the node.
-    pub(crate) fn stop_positions(&self, history: &History, node: &str) -> Vec<usize> {
-        let stops_node = |event: &Event| {
-            let text = event.value.as_text().unwrap_or_default();
-            let mut names = text.split(|c: char| !c.is_alphanumeric() && c != '-');
-            matches!(event.process, Actor::Other(_))
-                && self.forgetful.contains(&event.f.as_ref())
-                && event.node.as_deref().map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
-        };
-        history.events.iter().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
-    }
+/// Returns the history positions of the `forgetful` faults that stop `node`. A fault event matches if it is
+/// attributed to the node, or if it has no node and its text names the node.
+fn stop_positions(history: &History, forgetful: &[&str], node: &str) -> Vec<usize> {
+    let stops_node = |event: &Event| {
+        let text = event.value.as_text().unwrap_or_default();
+        let mut names = text.split(|c: char| !c.is_alphanumeric() && c != '-');
+        matches!(event.process, Actor::Other(_))
+            && forgetful.contains(&event.f.as_ref())
+            && event.node.as_deref().map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
+    };
+    history.events.iter().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
+}
 
-    /// Returns the positions of the stopping faults for every node that received one of the operations in `operations`.
-    pub(crate) fn stop_positions_by_node<'h>(
-        &self,
-        history: &History,
-        operations: &[Operation<'h>],
-    ) -> BTreeMap<&'h str, Vec<usize>> {
-        let nodes: BTreeSet<&str> =
-            operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
-        nodes.into_iter().map(|node| (node, self.stop_positions(history, node))).collect_map()
-    }
+/// Returns the positions of the stopping faults for every node that received one of the operations in `operations`.
+pub(crate) fn stop_positions_by_node<'h>(
+    history: &History,
+    forgetful: &[&str],
+    operations: &[Operation<'h>],
+) -> BTreeMap<&'h str, Vec<usize>> {
+    let nodes: BTreeSet<&str> =
+        operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
+    nodes.into_iter().map(|node| (node, stop_positions(history, forgetful, node))).collect_map()
 }
 
 /// Returns the successful reads, grouped by node and key and sorted by completion.
@@ -64,7 +61,7 @@ fn group_reads<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h Arc<str>, &'h 
         {
             let completed_read =
                 CompletedRead { invoked_at: read.invoked_at, completed_at, index: read.index(), value: *value };
-            groups.entry((node, &read.invocation.key)).or_default().push(completed_read);
+            groups.entry((node, read.key())).or_default().push(completed_read);
         }
     }
     for group in groups.values_mut() {
@@ -84,7 +81,7 @@ impl Checker for Monotonic {
         let operations = try_verdict!(history.operations());
         let (mut violations, mut any_compared) = (Vec::new(), false);
         for ((node, key), reads) in group_reads(&operations) {
-            let stop_positions = self.stop_positions(history, node);
+            let stop_positions = stop_positions(history, self.forgetful, node);
             // A response may be in flight when its node stops, so any stop after the earlier read's invocation excuses
             // a decrease.
             let incarnation_at = |position: usize| stop_positions.partition_point(|&stop| stop < position);
@@ -119,7 +116,7 @@ fn build_finding(earlier: &CompletedRead, read: &CompletedRead, node: &str, key:
         ..Evidence::new("went-back", key, [earlier.index, read.index])
     };
     let reads = [earlier, read].map(|read| (read.index, read.value));
-    Finding::new(Box::new(CounterAnomaly::NonMonotonicRead { node: node.to_owned(), reads }), evidence)
+    Finding::new(CounterAnomaly::NonMonotonicRead { node: node.to_owned(), reads }, evidence)
 }
 
 #[cfg(test)]

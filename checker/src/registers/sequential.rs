@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::history::compact::to_u32;
 use crate::limits::{Budget, Limits};
 use crate::linearizable::Linearizable;
 use crate::models::RegisterSpec;
@@ -47,7 +48,6 @@ enum SearchResult {
     OrderFound,
     /// No order exists. Holds the indices of the operations at which the furthest attempt was blocked.
     NoOrder(Vec<u64>),
-    LimitReached(Cause),
 }
 
 /// An access, with the IDs of its key and its written value.
@@ -75,7 +75,7 @@ impl<'a, 'h> Search<'a, 'h> {
             let written_id = access.written_value().map(|value| {
                 *value_ids.entry(value).or_insert_with(|| {
                     values.push(value);
-                    u32::try_from(values.len() - 1).expect("values are counted in 32 bits")
+                    to_u32(values.len() - 1)
                 })
             });
             processes.entry(access.incarnation).or_default().push(InternedAccess { access, key_id, written_id });
@@ -131,7 +131,7 @@ impl<'a, 'h> Search<'a, 'h> {
     }
 
     /// Runs the search, and adds the number of visited states to `explored_count`.
-    fn run(&self, budget: &Budget, explored_count: &mut u64) -> SearchResult {
+    fn run(&self, budget: &Budget, explored_count: &mut u64) -> Result<SearchResult, Cause> {
         let mut stack = vec![vec![0; self.accesses_by_process.len() + self.key_count].into_boxed_slice()];
         let (mut visited_states, mut max_depth, mut blocked_ops) = (BTreeSet::new(), 0, Vec::new());
         while let Some(mut state) = stack.pop() {
@@ -140,11 +140,9 @@ impl<'a, 'h> Search<'a, 'h> {
                 continue;
             }
             if self.is_done(&state) {
-                return SearchResult::OrderFound;
+                return Ok(SearchResult::OrderFound);
             }
-            if let Some(cause) = self.exceeded_limit(budget, *explored_count, visited_states.len() + stack.len()) {
-                return SearchResult::LimitReached(cause);
-            }
+            self.check_limits(budget, *explored_count, visited_states.len() + stack.len())?;
             let depth = state[..self.accesses_by_process.len()].iter().sum::<u32>() + 1;
             if depth > max_depth {
                 max_depth = depth;
@@ -156,19 +154,21 @@ impl<'a, 'h> Search<'a, 'h> {
             visited_states.insert(state);
             *explored_count += 1;
         }
-        SearchResult::NoOrder(blocked_ops)
+        Ok(SearchResult::NoOrder(blocked_ops))
     }
 
-    /// Returns the limit that the next state would exceed, if any. `stored_states` states are in memory, and the next
+    /// Returns an error if the next state would exceed a limit. `stored_states` states are in memory, and the next
     /// state adds up to two successors per process.
-    fn exceeded_limit(&self, budget: &Budget, explored_count: u64, stored_states: usize) -> Option<Cause> {
+    fn check_limits(&self, budget: &Budget, explored_count: u64, stored_states: usize) -> Result<(), Cause> {
         // B-tree nodes are at least half full, and the stack grows by doubling.
         let payload_bytes = (self.accesses_by_process.len() + self.key_count) * size_of::<u32>();
         let state_bytes = 3 * size_of::<State>() + payload_bytes + access::ALLOCATION_BYTES;
         let bytes = (stored_states + 2 * self.accesses_by_process.len() + 1) * state_bytes;
-        let max_states = budget.limits.states;
-        let state_limit_exceeded = (explored_count >= max_states).then_some(Cause::States(max_states));
-        state_limit_exceeded.or_else(|| budget.memory_limit_cause(bytes)).or_else(|| budget.time_limit_cause())
+        if explored_count >= budget.limits.states {
+            return Err(Cause::States(budget.limits.states));
+        }
+        budget.check_memory(bytes)?;
+        budget.check_deadline()
     }
 }
 
@@ -194,7 +194,7 @@ impl Sequential {
             candidate.remove(position);
             if matches!(
                 Search::new(&candidate, &self.initial).run(&budget, &mut explored_count),
-                SearchResult::NoOrder(_)
+                Ok(SearchResult::NoOrder(_))
             ) {
                 kept_accesses = candidate;
             }
@@ -259,14 +259,14 @@ impl Checker for Sequential {
             None => None,
         };
         match Search::new(&accesses, &self.initial).run(&budget, &mut 0) {
-            SearchResult::LimitReached(cause) => Verdict::Unknown(match reason {
+            Err(cause) => Verdict::Unknown(match reason {
                 Some(reason) => {
                     Cause::Undecided(format!("{cause}; the faster method for long histories does not apply: {reason}"))
                 }
                 None => cause,
             }),
-            SearchResult::OrderFound => access::pass_verdict(&accesses),
-            SearchResult::NoOrder(blocked_ops) => {
+            Ok(SearchResult::OrderFound) => access::pass_verdict(&accesses),
+            Ok(SearchResult::NoOrder(blocked_ops)) => {
                 let counterexample = self.shrink(&accesses);
                 let culprit =
                     counterexample.iter().map(|access| access.index).find(|index| blocked_ops.contains(index));

@@ -21,10 +21,10 @@ mod view;
 use crate::limits::{Budget, Limits};
 use crate::registers::access::Access;
 use crate::registers::happens_before::decode_with_sources;
-use crate::{Checker, Evidence, History, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict, sort};
 
 use order::{Edge, EdgeReason};
-use view::{CheckResult, Sessions, Violation};
+use view::{Sessions, Violation};
 
 /// A session guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,13 +86,9 @@ impl Checker for Session {
         let budget = Budget::start(self.limits);
         let (accesses, sources) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
         let sessions = Sessions::new(&accesses, &sources, self.guarantee);
-        match sessions.check(&budget) {
-            CheckResult::Satisfied { any_read_constrained } => {
-                Verdict::vacuous_if(!any_read_constrained, "no read was constrained by this guarantee")
-            }
-            CheckResult::Violated(violation) => Verdict::Invalid(vec![self.build_evidence(&violation, &accesses)]),
-            CheckResult::Unknown(cause) => Verdict::Unknown(cause),
-        }
+        sessions
+            .check(&budget)
+            .unwrap_or_else(|violation| Verdict::Invalid(vec![self.build_evidence(&violation, &accesses)]))
     }
 }
 
@@ -126,18 +122,15 @@ impl Session {
                 (read, summary, cycle.iter().map(|edge| self.explain_edge(edge, accesses)).collect())
             }
         };
-        let mut operations = violation.operations();
-        operations.sort_unstable();
-        operations.dedup();
+        let operations = sort::unique(violation.operations());
         steps.splice(0..0, operations.iter().map(|&position| accesses[position].describe()));
+        let anomaly = format!("not-{}", self.guarantee.name());
+        let indices = operations.iter().map(|&position| accesses[position].index);
         Evidence {
-            anomaly: format!("not-{}", self.guarantee.name()),
             summary,
-            operations: operations.iter().map(|&position| accesses[position].index).collect(),
             steps,
             culprit: Some(accesses[read].index),
-            key: accesses[read].key.to_key_string(),
-            ..Evidence::default()
+            ..Evidence::new(&anomaly, accesses[read].key, indices)
         }
     }
 

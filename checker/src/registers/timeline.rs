@@ -17,10 +17,9 @@ use std::collections::BTreeMap;
 use crate::collect_map::CollectMap;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::finding::{Finding, append_findings};
-use crate::history::Operation;
 use crate::linearizable::cas_register;
 use crate::registers::access::{Access, decode_accesses};
-use crate::{Cause, Checker, Event, Evidence, History, Kind, Value, Verdict};
+use crate::{Cause, Checker, Event, Evidence, History, Kind, Operation, Value, Verdict};
 
 /// The maximum number of ways to match early reads to writes of the same value that are tried for one key.
 const MAX_COMBINATIONS: usize = 256;
@@ -67,7 +66,7 @@ impl Checker for Timeline {
             .filter(|operation| operation.f() != "read" || operation.index() >= self.settled_from)
             .collect();
         let operations_by_key =
-            checked_operations.iter().map(|&operation| (&operation.invocation.key, operation)).collect_groups();
+            checked_operations.iter().map(|&operation| (operation.key(), operation)).collect_groups();
         let mut verdict = check_linearizable(&checked_operations, &EarlyCompletions::new());
         if !verdict.is_invalid() {
             for (key, operations) in &operations_by_key {
@@ -209,9 +208,8 @@ fn check_linearizable(operations: &[&Operation<'_>], early_completions: &EarlyCo
 
 /// Adds to `evidence` the early reads that the violation depends on.
 fn add_early_reads(evidence: &mut Evidence, early_completions: &EarlyCompletions<'_, '_>) {
-    let with_observation = |write: &u64| early_completions.get(write).map(|observation| (*write, *observation));
-    let reads: Vec<(u64, &EarlyObservation<'_>)> = evidence.operations.iter().filter_map(with_observation).collect();
-    for (write, EarlyObservation { value, read_index: read, .. }) in reads {
+    for write in evidence.operations.clone() {
+        let Some(EarlyObservation { value, read_index: read, .. }) = early_completions.get(&write) else { continue };
         evidence
             .steps
             .push(format!("#{write} had taken effect when #{read} completed, because the read returned {value}"));
@@ -222,7 +220,7 @@ fn add_early_reads(evidence: &mut Evidence, early_completions: &EarlyCompletions
 
 fn thin_air_finding(read: &Access<'_>, value: &Value) -> Finding {
     let evidence = Evidence::new("thin-air-read", read.key, [read.index]);
-    Finding::new(Box::new(ReplicaAnomaly::NeverWritten { read: read.index, value: value.clone() }), evidence)
+    Finding::new(ReplicaAnomaly::NeverWritten { read: read.index, value: value.clone() }, evidence)
 }
 
 #[cfg(test)]

@@ -11,9 +11,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use super::access::Access;
-use super::happens_before::{CausalOrder, CheckError, successors};
-use crate::Value;
+use super::happens_before::{CausalOrder, successors};
 use crate::limits::Budget;
+use crate::{Value, Verdict};
 
 /// The memory used by one dependency while the graph is built, in bytes.
 const EDGE_BYTES: usize = 48;
@@ -23,10 +23,7 @@ type Precedence = (usize, usize);
 
 /// Infers the ordering constraints that reads impose in addition to process order. Fails if no order satisfies them or
 /// if a limit is exceeded.
-pub(super) fn infer_dependencies(
-    order: &mut CausalOrder<'_, '_>,
-    budget: &Budget,
-) -> Result<Vec<Precedence>, CheckError> {
+pub(super) fn infer_dependencies(order: &mut CausalOrder<'_, '_>, budget: &Budget) -> Result<Vec<Precedence>, Verdict> {
     order.check_causal_patterns(budget)?;
     let mut edges: Vec<Precedence> = Vec::new();
     loop {
@@ -58,12 +55,10 @@ pub(super) fn infer_dependencies(
         new_edges.dedup();
         edges.extend(new_edges);
         budget.check_deadline()?;
-        if let Some(cause) = budget.memory_limit_cause(edges.len() * EDGE_BYTES + order.memory_bytes(1)) {
-            return Err(CheckError::Unknown(cause));
-        }
+        budget.check_memory(edges.len() * EDGE_BYTES + order.memory_bytes(1))?;
         if !order.compute_clocks(&edges, budget)? {
             let cycle = order.find_cycle("not-sequential", &edges);
-            return Err(CheckError::Violation(cycle.expect("an operation that precedes itself is on a cycle")));
+            return Err(cycle.expect("an operation that precedes itself is on a cycle"));
         }
     }
 }
@@ -98,9 +93,7 @@ pub(super) fn greedy_order_is_valid(
     let mut blocked_writes: Vec<Vec<usize>> = vec![Vec::new(); key_ids.len()];
 
     let graph = order.dependency_graph(edges).build();
-    let successors = |position| successors(&graph, position);
-    let mut in_degree = vec![0_u32; access_count];
-    (0..access_count).flat_map(successors).for_each(|successor| in_degree[successor] += 1);
+    let mut in_degree = graph.in_degrees();
     // Schedule reads first. A read changes nothing, so delaying it never helps.
     let priority = |position: usize| {
         Reverse((if order.accesses[position].written_value().is_some() { 1 + time_of(position) } else { 0 }, position))
@@ -135,7 +128,7 @@ pub(super) fn greedy_order_is_valid(
             ready.extend(blocked_writes[key].drain(..).map(priority));
         }
         scheduled_count += 1;
-        for successor in successors(position) {
+        for successor in successors(&graph, position) {
             in_degree[successor] -= 1;
             if in_degree[successor] == 0 {
                 ready.push(priority(successor));
@@ -152,7 +145,7 @@ mod tests {
     use crate::limits::Limits;
     use crate::registers::happens_before::decode_with_sources;
     use crate::registers::sequential::Sequential;
-    use crate::{Actor, Checker, Event, History, Kind, Verdict};
+    use crate::{Actor, Checker, Event, History, Kind};
 
     /// Returns whether the history is sequentially consistent, or `None` if this method cannot decide.
     fn is_sequentially_consistent(history: &History) -> Option<bool> {
@@ -163,8 +156,8 @@ mod tests {
             Ok(edges) => {
                 greedy_order_is_valid(&order, &Value::Nil, &edges, |position| accesses[position].index).then_some(true)
             }
-            Err(CheckError::Violation(_)) => Some(false),
-            Err(CheckError::Unknown(cause)) => panic!("{cause}"),
+            Err(Verdict::Invalid(_)) => Some(false),
+            Err(verdict) => panic!("{verdict:?}"),
         }
     }
 

@@ -6,7 +6,7 @@
 use super::ping_pong::Exchange;
 use super::shortener::{Request, Response};
 use super::{is_quiet, request_name};
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 pub(crate) type Readings = Vec<(Request, Option<Response>)>;
 
@@ -14,7 +14,7 @@ pub(crate) type Readings = Vec<(Request, Option<Response>)>;
 pub(crate) fn link_operation(operation: &Operation<'_>) -> Option<Readings> {
     let name = request_name(operation.f());
     let url = |value: &Value| (!value.is_nil()).then(|| value.clone());
-    let argument = &operation.invocation.value;
+    let argument = operation.argument();
 
     let request = match (name, argument.as_list()) {
         ("create", _) => Request::Create(url(argument)?),
@@ -38,7 +38,7 @@ pub(crate) fn link_operation(operation: &Operation<'_>) -> Option<Readings> {
         ("clicks", _) => Request::Clicks,
         _ => return None,
     };
-    let Outcome::Ok(value) = operation.outcome() else { return Some(vec![(request, None)]) };
+    let Some(value) = operation.response() else { return Some(vec![(request, None)]) };
 
     let response = match (&request, value.as_refused()) {
         (Request::Clicks, _) => Response::Count(value.as_int()?),
@@ -79,7 +79,7 @@ pub(crate) fn register_operation(operation: &Operation<'_>) -> Option<Readings> 
 
 /// Returns the only reading of a completed request to ping-pong, or `None` if its response lacks a number.
 pub(super) fn ping_operation(operation: &Operation<'_>) -> Option<Vec<Exchange>> {
-    let Outcome::Ok(response) = operation.outcome() else { return None };
+    let response = operation.response()?;
     let number = |value: &Value| value.as_int().map(i128::from);
     let invocation = operation.invocation;
 

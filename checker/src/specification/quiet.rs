@@ -61,7 +61,7 @@ pub fn find_unanswered_request<'h>(operations: &[Operation<'h>]) -> Option<Vec<O
     let mut groups: BTreeMap<_, Vec<Operation<'h>>> = BTreeMap::new();
 
     for operation in operations.iter().filter(|operation| is_quiet(operation.f())) {
-        let key = &operation.invocation.key;
+        let key = operation.key();
         groups.entry((operation.f(), None)).or_default().push(*operation);
         if operation.outcome() != Outcome::Fail && is_present.contains_key(key) {
             groups.entry((operation.f(), Some(is_present[key]))).or_default().push(*operation);
@@ -83,7 +83,7 @@ fn replay<M: Model>(
     let mut applied = Vec::new();
     for operation in operations.iter().filter(|operation| is_quiet(operation.f())) {
         // A request with an unknown outcome can take effect at any later time.
-        let Outcome::Ok(response) = operation.outcome() else { return None };
+        let response = operation.response()?;
         if states.is_empty() || response.as_text() == Some(UNSUPPORTED) {
             continue;
         }
@@ -108,7 +108,7 @@ fn replay<M: Model>(
 
 fn check_links(history: &History, operations: &[Operation<'_>]) -> Vec<Finding> {
     let had_skew = history.events.iter().any(|event| &*event.f == "skew");
-    let by_key = operations.iter().map(|operation| (&operation.invocation.key, *operation)).collect_groups();
+    let by_key = operations.iter().map(|operation| (operation.key(), *operation)).collect_groups();
 
     let check = |link: &Vec<_>| replay::<Shortener>(settled_links(link, had_skew), link, decode::link_operation);
     let mut violations: Vec<Finding> = by_key.values().filter_map(check).collect();
@@ -129,9 +129,8 @@ fn settled_links(operations: &[Operation<'_>], had_skew: bool) -> Vec<Link> {
         return Vec::new();
     }
 
-    let arguments = earlier.iter().filter(|write| write.f() != "read").map(|write| &write.invocation.value);
-    let urls: BTreeSet<&Value> =
-        arguments.map(|value| value.as_list().and_then(<[_]>::last).unwrap_or(value)).collect();
+    let arguments = earlier.iter().filter(|write| write.f() != "read").map(|write| write.argument());
+    let urls: BTreeSet<&Value> = arguments.map(Value::last_or_self).collect();
     let targets = urls.into_iter().filter(|url| !url.is_nil()).cloned().map(Some).chain([None]);
     targets.map(|target| Link { target, clicks: None, token: 0 }).collect()
 }

@@ -165,7 +165,7 @@ impl Analysis {
             let culprit = *transactions.last().expect("every anomaly involves a transaction");
             let evidence =
                 Evidence { anomaly: kind.to_string(), ..key_evidence(key, String::new(), transactions, culprit) };
-            record_finding(Finding::new(Box::new(anomaly), evidence), findings)
+            record_finding(Finding::new(anomaly, evidence), findings)
         });
     }
 
@@ -209,11 +209,10 @@ fn record_finding(finding: Finding, findings: &mut Vec<Finding>) -> Evidence {
 }
 
 fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Finding {
-    let history_index = |txn| txns.history_index(txn);
     let edges: Vec<Edge> = cycle
         .iter()
         .map(|step| {
-            let (from_index, to_index) = (history_index(step.from), history_index(step.to));
+            let (from_index, to_index) = (txns.history_index(step.from), txns.history_index(step.to));
             let reason = match step.kind {
                 REALTIME => format!("#{from_index} completed before #{to_index} was invoked"),
                 PROCESS => {
@@ -224,12 +223,12 @@ fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(D
             Edge { from: from_index, to: to_index, reason }
         })
         .collect();
-    let operations: Vec<u64> = cycle.iter().map(|step| history_index(step.from)).collect();
+    let operations: Vec<u64> = edges.iter().map(|edge| edge.from).collect();
     let steps = edges.iter().map(|Edge { from, to, reason }| format!("{reason}, so #{from} precedes #{to}"));
     let cycle_txns: BTreeSet<u32> = cycle.iter().map(|step| step.from).collect();
     let steps = cycle_txns.into_iter().map(|txn| describe_txn(txns, txn)).chain(steps).collect();
     let evidence = Evidence { anomaly: kind.to_string(), operations, steps, ..Evidence::default() }.sorted();
-    Finding::new(Box::new(DependencyCycle { kind, edges }), evidence)
+    Finding::new(DependencyCycle { kind, edges }, evidence)
 }
 
 /// The maximum number of reads and writes listed for one transaction. The rest are only counted.

@@ -6,15 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
 use super::cycles::Dependency;
-use super::decode::{Mop, TxnOutcome, Txns};
-use super::graph::{GraphBuilder, PROCESS, REALTIME, RW, Traversal, WR, WW};
-use super::model::{Model, Scope};
+use super::decode::{Mop, Txns};
+use super::graph::{GraphBuilder, RW, SCOPES, Traversal, WR, WW};
+use super::model::Model;
 use super::observations::Observations;
 use crate::collect_map::CollectMap;
 use crate::data::DataType;
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
-use crate::{Checker, Evidence, History, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict, sort};
 
 /// Checks a history of list-append transactions against a consistency model.
 #[derive(Clone, Copy, Debug)]
@@ -70,11 +70,7 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
     analysis.vacuous = !txns.has_reads();
     let lists = Lists::new(&txns);
     cases::check_internal_consistency(&lists, &mut analysis, findings);
-    for key in 0..lists.by_key.len() {
-        cases::check_reads(&lists, key, &mut analysis, findings);
-        cases::check_append_order(&lists, key, &mut analysis, findings);
-        cases::check_dirty_updates(&lists, key, &mut analysis, findings);
-    }
+    cases::check_lists(&lists, &mut analysis, findings);
     super::lost_update::find_lost_updates(&txns, &mut analysis, findings, |mop| {
         let list = mop.list();
         (list.len(), list.last())
@@ -105,7 +101,7 @@ fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings
     if analysis.reads_only_committed_versions() {
         analysis.decided = Observations::from_lists(lists).decide_levels(lists.txns, &graph);
     }
-    for (scope, order_edge_kind) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
+    for (scope, order_edge_kind) in SCOPES {
         let (component_ids, _) =
             graph.components(Traversal { edge_mask: WW | WR | RW | order_edge_kind, no_adjacent_rw: false });
         analysis.unordered.extend(lists.describe_unordered_appends(&component_ids).map(|reason| (scope, reason)));
@@ -173,7 +169,7 @@ impl<'h> List<'h> {
                 self.longest_read = std::slice::from_ref(only_append.element);
             }
         }
-        let mut garbage_elements = std::collections::BTreeSet::new();
+        let mut garbage_elements = BTreeSet::new();
         for element in self.longest_read {
             let index = self.appends.partition_point(|append| append.element < element);
             let position = u32::try_from(self.element_order.len()).ok();
@@ -222,12 +218,12 @@ impl<'t, 'h> Lists<'t, 'h> {
     }
 
     /// Returns `txn`, or `None` if that transaction aborted.
-    fn unless_aborted(&self, txn: Option<u32>) -> Option<u32> {
+    pub(super) fn unless_aborted(&self, txn: Option<u32>) -> Option<u32> {
         txn.filter(|txn| !self.txns.is_aborted(*txn))
     }
 
     /// Returns the transaction of each append to `list` that may have taken effect but is not part of the known order.
-    fn unread_writers(&self, list: &List<'_>) -> Vec<u32> {
+    pub(super) fn unread_writers(&self, list: &List<'_>) -> Vec<u32> {
         let unread_appends = list.appends.iter().filter(|append| append.position.is_none());
         unread_appends.map(|append| append.txn).filter(|txn| !self.txns.is_aborted(*txn)).collect()
     }
@@ -240,13 +236,13 @@ impl<'t, 'h> Lists<'t, 'h> {
     /// Returns the lists to which the same element was appended twice, each with an error message. Reads cannot
     /// distinguish such appends.
     fn duplicate_appends(&self) -> BTreeMap<u32, String> {
-        let find_duplicate = |(key_id, (key, list)): (u32, (usize, &List<'_>))| {
+        let find_duplicate = |(key_id, list): (u32, &List<'_>)| {
             let pair = list.appends.windows(2).find(|pair| {
                 pair[0].element == pair[1].element && pair.iter().all(|append| !self.txns.is_aborted(append.txn))
             })?;
             let (first_index, second_index) =
                 (self.txns.history_index(pair[0].txn), self.txns.history_index(pair[1].txn));
-            let (element, key) = (pair[0].element, self.original_key(key));
+            let (element, key) = (pair[0].element, self.original_key(key_id as usize));
             Some((
                 key_id,
                 format!(
@@ -254,17 +250,15 @@ impl<'t, 'h> Lists<'t, 'h> {
                 ),
             ))
         };
-        (0..).zip(self.by_key.iter().enumerate()).filter_map(find_duplicate).collect_map()
+        (0..).zip(&self.by_key).filter_map(find_duplicate).collect_map()
     }
 
     /// Describes two transactions in the same strongly connected component that both made unread appends to one list,
     /// if there is such a pair.
     fn describe_unordered_appends(&self, component_ids: &[u32]) -> Option<String> {
         self.by_key.iter().enumerate().find_map(|(key, list)| {
-            let mut unread_appends: Vec<(u32, u32)> =
-                self.unread_writers(list).into_iter().map(|txn| (component_ids[txn as usize], txn)).collect();
-            unread_appends.sort_unstable();
-            unread_appends.dedup();
+            let unread_appends =
+                sort::unique(self.unread_writers(list).into_iter().map(|txn| (component_ids[txn as usize], txn)));
             let pair = unread_appends.windows(2).find(|pair| pair[0].0 == pair[1].0)?;
             let (first_index, second_index) = (self.txns.history_index(pair[0].1), self.txns.history_index(pair[1].1));
             Some(format!(
@@ -294,24 +288,18 @@ impl<'t, 'h> Lists<'t, 'h> {
                     readers_by_length[position as usize + 1].push(*reader);
                 }
             }
-            let mut previous_writer = None;
+            let mut previous_writer: Option<u32> = None;
             for (position, (_, writer)) in list.element_order.iter().enumerate() {
                 let writer = self.unless_aborted(*writer);
-                if let (Some(previous_writer), Some(writer)) = (previous_writer, writer) {
-                    graph.add_edge(previous_writer, writer, WW);
-                }
                 if let Some(writer) = writer {
-                    readers_by_length[position].iter().for_each(|reader| graph.add_edge(*reader, writer, RW));
+                    graph.connect_all(previous_writer.as_slice(), &[writer], WW);
+                    graph.connect_all(&readers_by_length[position], &[writer], RW);
                 }
                 previous_writer = writer;
             }
             // Unread appends come after every element that was read.
             let unread_writers = self.unread_writers(list);
-            if let Some(previous_writer) = previous_writer {
-                for writer in &unread_writers {
-                    graph.add_edge(previous_writer, *writer, WW);
-                }
-            }
+            graph.connect_all(previous_writer.as_slice(), &unread_writers, WW);
             graph.connect_all(&readers_by_length[list.element_order.len()], &unread_writers, RW);
         }
     }
@@ -319,7 +307,7 @@ impl<'t, 'h> Lists<'t, 'h> {
     /// Finds fractured reads, in which a transaction sees one append of another transaction but misses that
     /// transaction's append to a different list.
     fn find_fractured_reads(&self, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-        for (reader, _) in self.txns.outcomes().filter(|(_, outcome)| *outcome == TxnOutcome::Committed) {
+        for reader in self.txns.committed() {
             let external_reads = self.external_reads(reader);
             for (key, read) in &external_reads {
                 let Some(last_append) = read.last().and_then(|last| self.by_key[*key as usize].find_append(last))

@@ -24,25 +24,22 @@ struct ExpectedList<'h> {
 
 impl ExpectedList<'_> {
     fn allows_read(&self, list: &[Value]) -> bool {
-        let own_suffix = match self.last_read {
-            Some(read) if list.len() == read.len() + self.appended_elements.len() => {
-                list.starts_with(read).then(|| &list[read.len()..])
-            }
-            Some(_) => None,
-            None => list.len().checked_sub(self.appended_elements.len()).map(|start| &list[start..]),
-        };
-        own_suffix.is_some_and(|own_suffix| own_suffix.iter().eq(self.appended_elements.iter().copied()))
+        strip_own_appends(list, &self.appended_elements)
+            .is_some_and(|prefix| self.last_read.is_none_or(|read| read == prefix))
     }
+}
+
+/// Returns the part of `list` before `own_appends`, or `None` if `list` does not end with them.
+pub(super) fn strip_own_appends<'h>(list: &'h [Value], own_appends: &[&Value]) -> Option<&'h [Value]> {
+    let (prefix, suffix) = list.split_at(list.len().checked_sub(own_appends.len())?);
+    suffix.iter().eq(own_appends.iter().copied()).then_some(prefix)
 }
 
 /// Finds transactions that contradict themselves. A read must be consistent with the transaction's own earlier reads
 /// and appends, and must not return an element that the transaction appends later.
 pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     let txns = lists.txns;
-    for (txn, outcome) in txns.outcomes() {
-        if outcome != TxnOutcome::Committed || txns.mops(txn).len() < 2 {
-            continue;
-        }
+    for txn in txns.committed().filter(|txn| txns.mops(*txn).len() > 1) {
         let index = txns.history_index(txn);
         let mops = txns.mops(txn);
         let written_keys: BTreeSet<u32> = mops.iter().filter(|mop| mop.is_write).map(|mop| mop.key).collect();
@@ -59,7 +56,7 @@ pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis,
                 expected_list.appended_elements.push(mop.value);
                 continue;
             }
-            let list = mop.value.as_list().unwrap_or(&[]);
+            let list = mop.list();
             if !expected_list.allows_read(list) {
                 let anomaly = TransactionAnomaly::Internal { reader: index, list: mop.value.clone() };
                 analysis.add_finding(key, anomaly, findings);
@@ -73,51 +70,125 @@ pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis,
     }
 }
 
-/// Checks each read of one list for duplicate elements, elements that were never appended, aborted appends and
-/// intermediate states. Also finds pairs of reads that disagree on the order.
-pub(crate) fn check_reads(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    let list = &lists.by_key[key];
-    let longest_defects = ReadDefects::find(list.longest_read, list, lists.txns);
-    let longest_read = list.reads.iter().find(|(_, read)| read.len() == list.longest_read.len());
-    for (reader, read) in &list.reads {
-        let is_prefix = list.longest_read.starts_with(read);
-        if let Some((longest_reader, _)) = longest_read.filter(|_| !is_prefix) {
-            let index_and_list = |txn: u32, read: &[Value]| (lists.txns.history_index(txn), Value::list(read.to_vec()));
-            let reads = || [index_and_list(*reader, read), index_and_list(*longest_reader, list.longest_read)];
-            // Copying long lists is expensive, and only the first few cases are kept.
-            if analysis.has_room_for(Anomaly::IncompatibleOrder) {
-                analysis.add_finding(lists.original_key(key), TransactionAnomaly::IncompatibleOrder(reads()), findings);
-            }
-        }
-        let read_defects;
-        let defects = if is_prefix {
-            &longest_defects
-        } else {
-            read_defects = ReadDefects::find(read, list, lists.txns);
-            &read_defects
-        };
-        defects.add_findings(lists, key, *reader, read, analysis, findings);
-        check_intermediate_read(lists, key, *reader, read, analysis, findings);
+/// Checks the reads and appends of every list.
+pub(crate) fn check_lists(lists: &Lists, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+    for (list, key) in lists.by_key.iter().zip(&lists.txns.keys) {
+        let mut checker = ListChecker { txns: lists.txns, list, key, analysis, findings };
+        checker.check_reads();
+        checker.check_append_order();
+        checker.check_dirty_updates();
     }
 }
 
-fn check_intermediate_read(
-    lists: &Lists,
-    key: usize,
-    reader: u32,
-    read: &[Value],
-    analysis: &mut Analysis,
-    findings: &mut Vec<Finding>,
-) {
-    let Some(append) = read.last().and_then(|last| lists.by_key[key].find_append(last)) else { return };
-    if append.is_intermediate && append.txn != reader && lists.by_key[key].append_count(append.element, lists.txns) < 2
-    {
-        let anomaly = TransactionAnomaly::IntermediateRead {
-            reader: lists.txns.history_index(reader),
-            writer: lists.txns.history_index(append.txn),
-            element: append.element.clone(),
+/// Reports the anomalies of one list.
+struct ListChecker<'a> {
+    txns: &'a Txns<'a>,
+    list: &'a List<'a>,
+    key: &'a Value,
+    analysis: &'a mut Analysis,
+    findings: &'a mut Vec<Finding>,
+}
+
+impl ListChecker<'_> {
+    fn report(&mut self, anomaly: TransactionAnomaly) {
+        self.analysis.add_finding(self.key, anomaly, self.findings);
+    }
+
+    /// Checks each read of one list for duplicate elements, elements that were never appended, aborted appends and
+    /// intermediate states. Also finds pairs of reads that disagree on the order.
+    fn check_reads(&mut self) {
+        let list = self.list;
+        let longest_defects = ReadDefects::find(list.longest_read, list, self.txns);
+        let longest_read = list.reads.iter().find(|(_, read)| read.len() == list.longest_read.len());
+        for (reader, read) in &list.reads {
+            let is_prefix = list.longest_read.starts_with(read);
+            if let Some((longest_reader, _)) = longest_read.filter(|_| !is_prefix) {
+                let index_and_list =
+                    |txn: u32, read: &[Value]| (self.txns.history_index(txn), Value::list(read.to_vec()));
+                let reads = || [index_and_list(*reader, read), index_and_list(*longest_reader, list.longest_read)];
+                // Copying long lists is expensive, and only the first few cases are kept.
+                if self.analysis.has_room_for(Anomaly::IncompatibleOrder) {
+                    self.report(TransactionAnomaly::IncompatibleOrder(reads()));
+                }
+            }
+            let defects = if is_prefix { &longest_defects } else { &ReadDefects::find(read, list, self.txns) };
+            self.report_defects(defects, *reader, read);
+            self.check_intermediate_read(*reader, read);
+        }
+    }
+
+    fn check_intermediate_read(&mut self, reader: u32, read: &[Value]) {
+        let Some(append) = read.last().and_then(|last| self.list.find_append(last)) else { return };
+        if append.is_intermediate && append.txn != reader && self.list.append_count(append.element, self.txns) < 2 {
+            self.report(TransactionAnomaly::IntermediateRead {
+                reader: self.txns.history_index(reader),
+                writer: self.txns.history_index(append.txn),
+                element: append.element.clone(),
+            });
+        }
+    }
+
+    /// Adds a finding for each anomaly in the list that `reader` read.
+    fn report_defects(&mut self, defects: &ReadDefects, reader: u32, read: &[Value]) {
+        let reader = self.txns.history_index(reader);
+        let element_at = |position: Option<usize>| position.and_then(|position| read.get(position));
+        if let Some(element) = element_at(defects.duplicate_position) {
+            self.report(TransactionAnomaly::Duplicate { reader, element: element.clone() });
+        }
+        if let Some(element) = element_at(defects.garbage_position) {
+            self.report(TransactionAnomaly::NeverAppended { reader, element: element.clone() });
+        }
+        if let Some(element) = element_at(defects.first_aborted_write) {
+            let Some(append) = self.list.find_append(element) else { return };
+            let writer = self.txns.history_index(append.txn);
+            self.report(TransactionAnomaly::AbortedRead { reader, writer, element: element.clone() });
+        }
+    }
+
+    /// Finds a read that has an element of a transaction, but not the transaction's previous element before it. The
+    /// dependency graph cannot show this, because it has no edges within a transaction.
+    fn check_append_order(&mut self) {
+        let list = self.list;
+        let is_misplaced = |append: &&Append| {
+            let previous = append.previous_element.and_then(|element| list.find_append(element));
+            let (Some(previous), Some(position)) = (previous, append.position) else { return false };
+            previous.position.is_none_or(|previous_position| previous_position > position)
         };
-        analysis.add_finding(lists.original_key(key), anomaly, findings);
+        let Some(append) = list.appends.iter().find(is_misplaced) else { return };
+
+        // The list has no single order if its reads disagree, or if an element does not identify one append.
+        let has_one_order = list.reads.iter().all(|(_, read)| list.longest_read.starts_with(read));
+        let has_duplicates = list.appends.windows(2).any(|pair| pair[0].element == pair[1].element);
+        let reader = list.reads.iter().find(|(_, read)| read.contains(append.element));
+        if let (Some((reader, _)), Some(previous), true) =
+            (reader, append.previous_element, has_one_order && !has_duplicates)
+        {
+            self.report(TransactionAnomaly::AppendOrder {
+                reader: self.txns.history_index(*reader),
+                writer: self.txns.history_index(append.txn),
+                elements: [previous.clone(), append.element.clone()],
+            });
+        }
+    }
+
+    /// Finds committed appends that follow aborted appends. Indeterminate appends in between are skipped, because they
+    /// may have either committed or aborted.
+    fn check_dirty_updates(&mut self) {
+        let mut last_aborted_append: Option<(u32, &Value)> = None;
+        for (element, writer) in &self.list.element_order {
+            let Some(writer) = writer else { continue };
+            match self.txns.outcome(*writer) {
+                TxnOutcome::Aborted => last_aborted_append = Some((*writer, element)),
+                TxnOutcome::Indeterminate => {}
+                TxnOutcome::Committed => {
+                    let Some((aborted_txn, aborted_element)) = last_aborted_append.take() else { continue };
+                    self.report(TransactionAnomaly::DirtyUpdate {
+                        committed_append: (self.txns.history_index(*writer), (*element).clone()),
+                        failed_append: (self.txns.history_index(aborted_txn), aborted_element.clone()),
+                    });
+                }
+            }
+        }
     }
 }
 
@@ -144,88 +215,6 @@ impl ReadDefects {
             duplicate_position,
             garbage_position,
             first_aborted_write: if has_aborted_append { first_position(&is_aborted) } else { None },
-        }
-    }
-
-    /// Adds a finding for each anomaly in the list that `reader` read from `key`.
-    fn add_findings(
-        &self,
-        lists: &Lists,
-        key: usize,
-        reader: u32,
-        read: &[Value],
-        analysis: &mut Analysis,
-        findings: &mut Vec<Finding>,
-    ) {
-        let (reader_index, key_name) = (lists.txns.history_index(reader), lists.original_key(key));
-        let element_at = |position: Option<usize>| position.and_then(|position| read.get(position));
-        if let Some(element) = element_at(self.duplicate_position) {
-            let anomaly = TransactionAnomaly::Duplicate { reader: reader_index, element: element.clone() };
-            analysis.add_finding(key_name, anomaly, findings);
-        }
-        if let Some(element) = element_at(self.garbage_position) {
-            let anomaly = TransactionAnomaly::NeverAppended { reader: reader_index, element: element.clone() };
-            analysis.add_finding(key_name, anomaly, findings);
-        }
-        if let Some(element) = element_at(self.first_aborted_write) {
-            let Some(append) = lists.by_key[key].find_append(element) else { return };
-            let writer_index = lists.txns.history_index(append.txn);
-            let anomaly = TransactionAnomaly::AbortedRead {
-                reader: reader_index,
-                writer: writer_index,
-                element: element.clone(),
-            };
-            analysis.add_finding(key_name, anomaly, findings);
-        }
-    }
-}
-
-/// Finds a read that has an element of a transaction, but not the transaction's previous element before it. The
-/// dependency graph cannot show this, because it has no edges within a transaction.
-pub(crate) fn check_append_order(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    let list = &lists.by_key[key];
-    let is_misplaced = |append: &&Append| {
-        let previous = append.previous_element.and_then(|element| list.find_append(element));
-        let (Some(previous), Some(position)) = (previous, append.position) else { return false };
-        previous.position.is_none_or(|previous_position| previous_position > position)
-    };
-    let Some(append) = list.appends.iter().find(is_misplaced) else { return };
-
-    // The list has no single order if its reads disagree, or if an element does not identify one append.
-    let has_one_order = list.reads.iter().all(|(_, read)| list.longest_read.starts_with(read));
-    let has_duplicates = list.appends.windows(2).any(|pair| pair[0].element == pair[1].element);
-    let reader = list.reads.iter().find(|(_, read)| read.contains(append.element));
-    if let (Some((reader, _)), Some(previous), true) =
-        (reader, append.previous_element, has_one_order && !has_duplicates)
-    {
-        let anomaly = TransactionAnomaly::AppendOrder {
-            reader: lists.txns.history_index(*reader),
-            writer: lists.txns.history_index(append.txn),
-            elements: [previous.clone(), append.element.clone()],
-        };
-        analysis.add_finding(lists.original_key(key), anomaly, findings);
-    }
-}
-
-/// Finds committed appends that follow aborted appends. Indeterminate appends in between are skipped, because they may
-/// have either committed or aborted.
-pub(crate) fn check_dirty_updates(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    let mut last_aborted_append: Option<(u32, &Value)> = None;
-    for (element, writer) in &lists.by_key[key].element_order {
-        let Some(writer) = writer else { continue };
-        match lists.txns.outcome(*writer) {
-            TxnOutcome::Aborted => last_aborted_append = Some((*writer, element)),
-            TxnOutcome::Indeterminate => {}
-            TxnOutcome::Committed => {
-                let Some((aborted_txn, aborted_element)) = last_aborted_append.take() else { continue };
-                let (aborted_index, committed_index, key_name) =
-                    (lists.txns.history_index(aborted_txn), lists.txns.history_index(*writer), lists.original_key(key));
-                let anomaly = TransactionAnomaly::DirtyUpdate {
-                    committed_append: (committed_index, (*element).clone()),
-                    failed_append: (aborted_index, aborted_element.clone()),
-                };
-                analysis.add_finding(key_name, anomaly, findings);
-            }
         }
     }
 }

@@ -3,14 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use hashbrown::HashMap;
-
-use super::graph::{GraphBuilder, PROCESS, RW, Traversal, WR, WW};
+use super::graph::{GraphBuilder, PROCESS, RW, WR, WW};
 use crate::compact::HistorySize;
 #[doc(hidden)]
 pub use crate::compat::in_txn_appends::*;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 use crate::history::compact::to_u32;
+use crate::sort;
 
 /// A compact history of committed list-append transactions, in which all reads of a list agree on the order of its
 /// elements.
@@ -19,7 +18,7 @@ pub struct CompactAppendHistory {
     txns: Vec<Txn>,
     steps: Vec<Step>,
     /// Maps each key to its index in `lists`, which holds the longest read of each list.
-    list_ids: HashMap<i64, u32, BuildWordHasher>,
+    list_ids: HashMap<i64, u32>,
     lists: Vec<Vec<i64>>,
     element_count: usize,
 }
@@ -84,8 +83,8 @@ impl CompactAppendHistory {
     }
 
     pub(crate) fn record_append(&mut self, key: i64, element: i64) {
-        let list = self.intern_list(key);
-        self.steps.push(Step { list_id: list, kind: StepKind::Append(element) });
+        let list_id = self.intern_list(key);
+        self.steps.push(Step { list_id, kind: StepKind::Append(element) });
     }
 
     /// Records a read. Returns `None` if its element order conflicts with an earlier read.
@@ -105,9 +104,7 @@ impl CompactAppendHistory {
 
     /// Returns the size of the history.
     pub fn size(&self) -> HistorySize {
-        let mut processes: Vec<u32> = self.txns.iter().map(|txn| txn.process).collect();
-        processes.sort_unstable();
-        processes.dedup();
+        let processes = sort::unique(self.txns.iter().map(|txn| txn.process));
         HistorySize { operations: self.txns.len() as u64, processes: processes.len(), keys: 1 }
     }
 
@@ -132,7 +129,7 @@ impl CompactAppendHistory {
         for list in list_accesses {
             list.add_edges(&mut graph);
         }
-        let mut last_txn_by_process: HashMap<u32, u32, BuildWordHasher> = HashMap::default();
+        let mut last_txn_by_process: HashMap<u32, u32> = HashMap::default();
         let mut time_points = Vec::with_capacity(2 * self.txns.len());
         for (txn_id, txn) in (0..).zip(&self.txns) {
             if let Some(previous) = last_txn_by_process.insert(txn.process, txn_id) {
@@ -141,9 +138,8 @@ impl CompactAppendHistory {
             time_points.extend([(txn.invoked_at as usize, txn_id, false), (txn.completed_at as usize, txn_id, true)]);
         }
         graph.add_real_time_edges(time_points);
-        let (component_ids, component_sizes) =
-            graph.build().components(Traversal { edge_mask: u8::MAX, no_adjacent_rw: false });
-        suspect_txns.extend((0..self.txns.len()).filter(|txn| component_sizes[component_ids[*txn] as usize] > 1));
+        let cyclic_nodes = graph.build().cyclic_components(u8::MAX).into_iter().flatten();
+        suspect_txns.extend(cyclic_nodes.map(|node| node as usize).filter(|node| *node < self.txns.len()));
         let suspect_list_ids: BTreeSet<u32> =
             suspect_txns.into_iter().flat_map(|txn| self.steps_of(txn)).map(|step| step.list_id).collect();
         Some(self.list_ids.iter().filter(|(_, list)| suspect_list_ids.contains(list)).map(|(key, _)| *key).collect())
@@ -188,9 +184,9 @@ impl CompactAppendHistory {
             let StepKind::Read(length) = step.kind else { return true };
             let (list, length) = (&lists[step.list_id as usize], length as usize);
             let earlier_steps = || steps[..index].iter().rev().filter(|other| other.list_id == step.list_id);
-            let own_appends = earlier_steps().take_while(|other| matches!(other.kind, StepKind::Append(_)));
-            let own_appends: Vec<i64> =
-                own_appends.map(|other| if let StepKind::Append(element) = other.kind { element } else { 0 }).collect();
+            let own_appends: Vec<i64> = earlier_steps()
+                .map_while(|other| if let StepKind::Append(element) = other.kind { Some(element) } else { None })
+                .collect();
             let order = &self.lists[step.list_id as usize];
             let Some(prefix_len) = length.checked_sub(own_appends.len()) else { return false };
             let matches_previous_read = earlier_steps().find_map(|other| match other.kind {
@@ -257,14 +253,10 @@ impl ListAccesses {
                 graph.add_edge(*reader, *next, RW);
             }
         }
-        if let Some(last) = writers.last() {
-            for (_, txn) in &self.unread_appends {
-                graph.add_edge(*last, *txn, WW);
-            }
-        }
         let full_readers = self.readers.iter().filter(|(length, _)| *length as usize == writers.len());
         let full_readers: Vec<u32> = full_readers.map(|(_, reader)| *reader).collect();
         let unread_writers: Vec<u32> = self.unread_appends.iter().map(|(_, txn)| *txn).collect();
+        graph.connect_all(writers.last().copied().as_slice(), &unread_writers, WW);
         graph.connect_all(&full_readers, &unread_writers, RW);
     }
 }

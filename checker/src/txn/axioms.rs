@@ -122,8 +122,7 @@ impl Sessions {
         let mut clock = vec![0u32; session_count];
         for txn in order {
             clock.fill(0);
-            let source_writers = self.reads[txn].iter().filter_map(|read| read.writer);
-            for predecessor in source_writers.chain(self.predecessors[txn as usize]) {
+            for predecessor in self.causal_predecessors(txn) {
                 let (session, index) = session_position[predecessor as usize];
                 let source_clock = &clocks[predecessor as usize * session_count..][..session_count];
                 clock
@@ -155,14 +154,18 @@ impl Sessions {
         Ok(())
     }
 
+    /// Returns the transactions that `txn` read from, and its predecessor in its session.
+    fn causal_predecessors(&self, txn: u32) -> impl Iterator<Item = u32> {
+        self.reads[txn].iter().filter_map(|read| read.writer).chain(self.predecessors[txn as usize])
+    }
+
     /// Returns the transactions in a topological order of the session and write-read edges, or `None` if those edges
     /// form a cycle.
     fn causal_order(&self) -> Option<Vec<u32>> {
         let mut graph = GraphBuilder::new(self.is_present.len());
         let mut in_degree = vec![0u32; self.is_present.len()];
         for txn in self.present_txns() {
-            let source_writers = self.reads[txn].iter().filter_map(|read| read.writer);
-            for predecessor in source_writers.chain(self.predecessors[txn as usize]) {
+            for predecessor in self.causal_predecessors(txn) {
                 graph.add_edge(predecessor, txn, WR);
                 in_degree[txn as usize] += 1;
             }

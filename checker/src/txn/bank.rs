@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use crate::linearizable::split_map;
 use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// Checks the snapshots in a bank history. A `read` returns either a map from account to balance or a list of balances.
@@ -72,11 +73,8 @@ impl Bank {
         if let Ok(total) = text.parse() {
             return Some(Bank { total: Some(total), ..bank });
         }
-        let map_body = text.strip_prefix('{')?.strip_suffix('}')?;
-        let tokens: Vec<&str> = map_body.split([' ', ',']).filter(|word| !word.is_empty()).collect();
-        let (pairs, unpaired_tokens) = tokens.as_chunks::<2>();
-        for [name, value] in pairs {
-            match *name {
+        for [name, value] in split_map(text)? {
+            match name {
                 ":total-amount" => bank.total = Some(value.parse().ok()?),
                 ":negative-balances?" => bank.allow_negative = value.parse().ok()?,
                 ":accounts" => {
@@ -84,15 +82,14 @@ impl Bank {
                     let (first, last): (i64, i64) = (first.parse().ok()?, last.parse().ok()?);
                     let is_within_limit = last.checked_sub(first).is_some_and(|size| size < MAX_ACCOUNTS);
                     // Accept each account as a string too, because JSON keys are always strings.
-                    let int_and_string_keys =
-                        |account: i64| [Value::Int(account), Value::from(account.to_string().as_str())];
+                    let int_and_string_keys = |account: i64| [Value::Int(account), Value::text(account.to_string())];
                     bank.accounts =
                         Some(is_within_limit.then(|| (first..=last).flat_map(int_and_string_keys).collect())?);
                 }
                 _ => return None,
             }
         }
-        unpaired_tokens.is_empty().then_some(bank)
+        Some(bank)
     }
 
     /// Returns the name and summary of the most severe anomaly in a snapshot, if any.

@@ -3,15 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hashbrown::HashMap;
-
 use super::Model;
 use super::decode::{Mop, Txns};
 use super::session::{Read, Sessions, check_levels, levels_to_check};
 use crate::compact::HistorySize;
 #[doc(hidden)]
 pub use crate::compat::in_txn_compact_sessions::*;
-use crate::hash::BuildWordHasher;
+use crate::hash::{BuildWordHasher, HashMap};
 use crate::{Value, Verdict};
 
 /// A read or write within a transaction.
@@ -40,7 +38,7 @@ impl CompactSessions {
     /// Creates a history with `session_count` sessions. Each item of `txns` is a transaction's session number and
     /// steps.
     pub(crate) fn new<'s>(session_count: usize, txns: impl Iterator<Item = (u64, &'s [Step])>) -> CompactSessions {
-        let mut key_ids: HashMap<i64, i64, BuildWordHasher> = HashMap::default();
+        let mut key_ids: HashMap<i64, i64> = HashMap::default();
         let mut history = CompactSessions { txns: Vec::new(), session_count, steps: Vec::new(), keys: Vec::new() };
         for (session, steps) in txns {
             for step in steps {
@@ -122,7 +120,7 @@ impl CompactSessions {
     fn resolve_reads(&self) -> Result<Sessions, Option<&[Step]>> {
         let mut sessions = Sessions { key_count: self.keys.len(), ..Sessions::default() };
         let mut last_write_by_key: Vec<Option<LastWrite>> = vec![None; self.keys.len()];
-        let mut writers: HashMap<(u32, i64), u32, BuildWordHasher> = HashMap::with_capacity_and_hasher(
+        let mut writers: HashMap<(u32, i64), u32> = HashMap::with_capacity_and_hasher(
             self.steps.iter().filter(|step| step.is_write).count(),
             BuildWordHasher::default(),
         );

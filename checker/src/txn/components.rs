@@ -6,13 +6,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::cycles::format_cycle;
 use super::decode::{TxnOutcome, Txns};
 use super::definitions::{Dependencies, Read, Subhistory, Violation};
-use super::graph::{Graph, PROCESS, REALTIME, RW, Traversal, WR, WW};
+use super::graph::{Graph, RW, SCOPES, WR, WW};
 use super::model::{Model, Scope};
 use super::observations::Observations;
 use crate::collect_map::CollectMap;
-use crate::{Cause, Evidence, Verdict};
+use crate::history::compact::to_u32;
+use crate::{Cause, Evidence, Verdict, sort};
 
 /// The maximum number of transactions in a component. Larger components are left to the cycle search.
 const MAX_COMPONENT_TXNS: usize = 512;
@@ -31,10 +33,9 @@ impl Observations {
     /// real-time edges.
     pub(crate) fn decide_levels(&self, txns: &Txns, graph: &Graph) -> LevelVerdicts {
         let mut verdicts = LevelVerdicts::new();
-        for (scope, order_edge_kind) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
-            let levels: Vec<Model> = Model::ALL.iter().copied().filter(|level| level.scope() == scope).collect();
-            let mut scope_verdicts: BTreeMap<Model, Verdict> =
-                levels.into_iter().map(|level| (level, Verdict::VALID)).collect_map();
+        for (scope, order_edge_kind) in SCOPES {
+            let levels = Model::ALL.iter().filter(|level| level.scope() == scope);
+            let mut scope_verdicts = levels.map(|level| (*level, Verdict::VALID)).collect_map();
             for members in self.components(graph, WW | WR | RW | order_edge_kind) {
                 let version_orders = if members.len() > MAX_COMPONENT_TXNS {
                     None
@@ -42,10 +43,7 @@ impl Observations {
                     self.subhistory(txns, &members, scope).all_version_orders()
                 };
                 for (level, verdict) in scope_verdicts.iter_mut().filter(|(_, verdict)| !verdict.is_invalid()) {
-                    let component_result = version_orders
-                        .as_ref()
-                        .map(|candidate_orders| check_level(candidate_orders, *level, txns, &members));
-                    match component_result {
+                    match version_orders.as_ref().map(|orders| check_level(orders, *level, txns, &members)) {
                         Some(None) => {}
                         Some(Some(evidence)) => *verdict = Verdict::Invalid(vec![evidence]),
                         None => *verdict = Verdict::Unknown(Cause::States(MAX_COMPONENT_TXNS as u64)),
@@ -60,11 +58,9 @@ impl Observations {
 
     /// Returns invalid verdicts for the levels that are violated because a transaction failed to read its own write.
     pub(crate) fn own_write_violations(&self) -> LevelVerdicts {
+        let Some(evidence) = &self.missed_own_write else { return LevelVerdicts::new() };
         let affected_levels = Model::ALL.iter().copied().filter(|level| level.requires_read_own_writes());
-        let to_verdicts = |evidence: &Evidence| {
-            affected_levels.map(|level| (level, Verdict::Invalid(vec![evidence.clone()]))).collect_map()
-        };
-        self.missed_own_write.as_ref().map_or_else(LevelVerdicts::new, to_verdicts)
+        affected_levels.map(|level| (level, Verdict::Invalid(vec![evidence.clone()]))).collect_map()
     }
 
     /// Decides every level by trying every version order of the whole history. Returns `None` if there are too many
@@ -88,33 +84,25 @@ impl Observations {
 
     /// Returns a copy in which the versions of every key follow the commit order `commits`.
     pub(crate) fn with_commit_order(&self, commits: &[usize]) -> Observations {
-        let mut ordered_writers: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
-        for txn in commits {
-            for key in self.writes[*txn].keys() {
-                ordered_writers.entry(*key).or_default().push(*txn);
-            }
-        }
-        let (reads, writes, took_effect) = (self.reads.clone(), self.writes.clone(), self.took_effect.clone());
-        Observations {
-            reads,
-            writes,
-            took_effect,
-            ordered_writers,
-            unordered_writers: BTreeMap::new(),
-            missed_own_write: self.missed_own_write.clone(),
-        }
+        let writes = commits.iter().flat_map(|&txn| self.writes[txn].keys().map(move |&key| (key, txn)));
+        Observations { ordered_writers: writes.collect_groups(), unordered_writers: BTreeMap::new(), ..self.clone() }
     }
 
     /// Returns the transactions of each strongly connected component that has more than one.
     fn components(&self, graph: &Graph, mask: u8) -> Vec<Vec<usize>> {
-        let (component_ids, component_sizes) = graph.components(Traversal { edge_mask: mask, no_adjacent_rw: false });
-        let mut txns_by_component: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
-        for (txn, component_id) in component_ids.iter().enumerate().take(self.took_effect.len()) {
-            if component_sizes[*component_id as usize] > 1 && self.took_effect[txn] {
-                txns_by_component.entry(*component_id).or_default().push(txn);
-            }
-        }
-        txns_by_component.into_values().filter(|component_txns| component_txns.len() > 1).collect()
+        let effective_txns = |nodes: Vec<u32>| -> Vec<usize> {
+            nodes
+                .into_iter()
+                .map(|node| node as usize)
+                .filter(|txn| self.took_effect.get(*txn) == Some(&true))
+                .collect()
+        };
+        graph
+            .cyclic_components(mask)
+            .into_iter()
+            .map(effective_txns)
+            .filter(|component_txns| component_txns.len() > 1)
+            .collect()
     }
 
     /// Extracts the subhistory of `members`, which must be sorted, with all known ordering between them.
@@ -224,16 +212,15 @@ fn permutations(items: &[usize]) -> Vec<Vec<usize>> {
 }
 
 fn build_evidence(level: Model, violation: &Violation, txns: &Txns, members: &[usize], order_count: usize) -> Evidence {
-    let txn_id = |txn: &usize| u32::try_from(members[*txn]).expect("transactions are counted in 32 bits");
+    let txn_id = |txn: &usize| to_u32(members[*txn]);
     let history_index = |txn: &usize| txns.history_index(txn_id(txn));
     let (summary, involved_members) = match violation {
         Violation::Cycle(cycle) => {
-            let cycle_labels: Vec<String> =
-                cycle.iter().chain(cycle.first()).map(|txn| format!("#{}", history_index(txn))).collect();
+            let indices: Vec<u64> = cycle.iter().map(history_index).collect();
             (
                 format!(
                     "these transactions violate {level}, because their dependencies form a cycle: {}",
-                    cycle_labels.join(" → ")
+                    format_cycle(&indices)
                 ),
                 cycle.clone(),
             )
@@ -252,12 +239,8 @@ fn build_evidence(level: Model, violation: &Violation, txns: &Txns, members: &[u
     } else {
         String::new()
     };
-    let mut operations: Vec<u64> = involved_members.iter().map(history_index).collect();
-    operations.sort_unstable();
-    operations.dedup();
-    let mut involved_txns: Vec<u32> = involved_members.iter().map(txn_id).collect();
-    involved_txns.sort_unstable();
-    involved_txns.dedup();
+    let operations = sort::unique(involved_members.iter().map(history_index));
+    let involved_txns = sort::unique(involved_members.iter().map(txn_id));
     Evidence {
         anomaly: format!("not-{level}"),
         summary: summary + &orders_note,

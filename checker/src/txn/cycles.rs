@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::graph::{Graph, PROCESS, PathFinder, REALTIME, RW, Traversal, WR, WW};
+use super::graph::{Graph, PROCESS, PathFinder, REALTIME, RW, SCOPES, Traversal, WR, WW};
 use super::model::{Anomaly, Scope};
 
 /// A dependency edge between two transactions.
@@ -36,14 +36,7 @@ pub(crate) const MAX_EXAMPLES: usize = 8;
 /// Finds examples of every kind of cycle in `graph`.
 pub(crate) fn find_cycles_by_anomaly(graph: &Graph) -> CycleSearchResult {
     let mut result = CycleSearchResult::default();
-    let (component_ids, component_sizes) = graph.components(Traversal { edge_mask: u8::MAX, no_adjacent_rw: false });
-    let mut nodes_by_component: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
-    for (node, component_id) in (0..).zip(&component_ids) {
-        if component_sizes[*component_id as usize] > 1 {
-            nodes_by_component.entry(*component_id).or_default().push(node);
-        }
-    }
-    for nodes in nodes_by_component.values() {
+    for nodes in &graph.cyclic_components(u8::MAX) {
         let subgraph = graph.subgraph(nodes);
         let mut search =
             CycleSearch { graph: &subgraph, original_nodes: nodes, shortest_cycles: BTreeMap::new(), truncated: false };
@@ -81,7 +74,7 @@ struct CycleSearch<'g> {
 
 impl CycleSearch<'_> {
     fn run(&mut self) {
-        for (scope, order_edge_kind) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
+        for (scope, order_edge_kind) in SCOPES {
             let traversal = |mask, no_adjacent_rw| Traversal { edge_mask: mask | order_edge_kind, no_adjacent_rw };
             self.find_cycles(
                 traversal(WW, false),
@@ -98,9 +91,9 @@ impl CycleSearch<'_> {
         }
     }
 
-    /// Returns the edges of the given `kinds` that start at a transaction, each with the states of its endpoints in
-    /// `traversal`.
-    fn edges(&self, traversal: Traversal, kinds: u8) -> Vec<(Dependency, u32, u32)> {
+    /// Returns the edges of the given `kinds` that start at a transaction and stay within one component, each with the
+    /// states of its endpoints in `traversal`.
+    fn edges(&self, traversal: Traversal, kinds: u8, component_ids: &[u32]) -> Vec<(Dependency, u32, u32)> {
         let mut edges = Vec::new();
         for from in 0..self.graph.txn_count {
             for (to, kind) in self.graph.outgoing(from) {
@@ -110,14 +103,14 @@ impl CycleSearch<'_> {
                 }
             }
         }
+        edges.retain(|(_, from, to)| component_ids[*from as usize] == component_ids[*to as usize]);
         edges
     }
 
     /// Searches for a cycle through each edge of the given `kinds` that lies inside a strongly connected component.
     fn find_cycles(&mut self, traversal: Traversal, kinds: u8, target_anomaly: Anomaly) {
         let (component_ids, _) = self.graph.components(traversal);
-        let mut edges = self.edges(traversal, kinds);
-        edges.retain(|(_, from, to)| component_ids[*from as usize] == component_ids[*to as usize]);
+        let edges = self.edges(traversal, kinds, &component_ids);
         self.close_cycles(traversal, &edges, target_anomaly, &component_ids);
     }
 
@@ -127,8 +120,7 @@ impl CycleSearch<'_> {
         // of that traversal matter.
         let nonadjacent_traversal = Traversal { edge_mask: traversal.edge_mask | RW, no_adjacent_rw: true };
         let (component_ids, _) = self.graph.components(nonadjacent_traversal);
-        let mut edges = self.edges(nonadjacent_traversal, RW);
-        edges.retain(|(_, from, to)| component_ids[*from as usize] == component_ids[*to as usize]);
+        let mut edges = self.edges(nonadjacent_traversal, RW, &component_ids);
         for (step, from, to) in &mut edges {
             (*from, *to) = (step.from, step.to);
         }

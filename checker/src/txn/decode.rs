@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use crate::history::compact::to_u32;
 use crate::{History, Operation, Outcome, Value};
 
 /// The outcome of a transaction.
@@ -86,9 +87,9 @@ impl<'h> Txns<'h> {
         let (outcome, value) = match operation.outcome() {
             // A refusal means that the transaction did not happen. It reveals nothing else, because a transaction has
             // no single state to report.
-            _ if operation.had_no_effect() => (TxnOutcome::Aborted, &operation.invocation.value),
+            _ if operation.had_no_effect() => (TxnOutcome::Aborted, operation.argument()),
             Outcome::Ok(response) => (TxnOutcome::Committed, response),
-            _ => (TxnOutcome::Indeterminate, &operation.invocation.value),
+            _ => (TxnOutcome::Indeterminate, operation.argument()),
         };
         let index = operation.index();
         let items = match value {
@@ -163,6 +164,16 @@ impl<'h> Txns<'h> {
         (0..).zip(self.by_id.iter().map(|txn| txn.outcome))
     }
 
+    /// Returns the transactions that committed.
+    pub(crate) fn committed(&self) -> impl Iterator<Item = u32> {
+        (0..to_u32(self.by_id.len())).filter(|txn| self.outcome(*txn) == TxnOutcome::Committed)
+    }
+
+    /// Returns the transactions that may have taken effect.
+    pub(crate) fn not_aborted(&self) -> impl Iterator<Item = u32> {
+        (0..to_u32(self.by_id.len())).filter(|txn| !self.is_aborted(*txn))
+    }
+
     /// Returns the outcome of `txn`.
     pub(crate) fn outcome(&self, txn: u32) -> TxnOutcome {
         self.by_id[txn as usize].outcome
@@ -186,9 +197,8 @@ impl<'h> Txns<'h> {
 
 /// Parses a micro-operation into `(is_write, key, value)`.
 fn parse_mop<'h>(item: &'h Value, write_name: &str) -> Option<(bool, &'h Value, &'h Value)> {
-    static NIL: Value = Value::Nil;
     match item.as_list()? {
-        [f, key] if f.as_text()? == "r" => Some((false, key, &NIL)),
+        [f, key] if f.as_text()? == "r" => Some((false, key, &Value::Nil)),
         [f, key, value] => match f.as_text()? {
             "r" => Some((false, key, value)),
             name if name == write_name => Some((true, key, value)),

@@ -111,12 +111,9 @@ impl<'p> Dependencies<'p> {
         for (reader, reads) in subhistory.reads.iter().enumerate() {
             for read in reads {
                 read.writer.into_iter().for_each(|from| wr.add(from, reader));
-                subhistory
-                    .later_writers(read)
-                    .next()
-                    .filter(|next| *next != reader)
-                    .into_iter()
-                    .for_each(|next| rw.add(reader, next));
+                if let Some(next) = subhistory.later_writers(read).next().filter(|next| *next != reader) {
+                    rw.add(reader, next);
+                }
             }
         }
         subhistory.order_edges.iter().for_each(|(first, second)| order.add(*first, *second));

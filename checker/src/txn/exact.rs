@@ -3,10 +3,10 @@
 
 use super::decode::Txns;
 use super::model::Model;
-use super::order_search;
+use super::order_search::{OrderKind, search_for_order};
 use super::register::Writes;
 use super::session::Sessions;
-use crate::{Cause, History, Verdict};
+use crate::{History, Verdict};
 
 /// The maximum total number of versions stored in the states on the current search path.
 const MAX_STORED_VERSIONS: usize = 4_000_000;
@@ -42,14 +42,14 @@ impl<'h> ExactChecker<'h> {
         let is_small = ordered_sessions.txns_by_session.len() <= MAX_SESSIONS
             && txn_count * (txns.keys.len() + ordered_sessions.txns_by_session.len()) <= MAX_STORED_VERSIONS;
         let search = |sessions: &Sessions, level, real_time_txns| {
-            is_small.then(|| order_search::search_for_order(sessions, level, real_time_txns))
+            is_small.then(|| search_for_order(sessions, level, real_time_txns))
         };
         let unordered_sessions = || Sessions::new(txns, writes, false).ok();
         let search_without_session_order = |level| match search(ordered_sessions, level, None)? {
             Verdict::Invalid(_) if txn_count <= MAX_TXNS.0 => search(&unordered_sessions()?, level, None),
-            Verdict::Invalid(_) => Some(Verdict::Unknown(Cause::Undecided(
-                "a violation was found only when the order within each session is enforced".into(),
-            ))),
+            Verdict::Invalid(_) => {
+                Some(Verdict::undecided("a violation was found only when the order within each session is enforced"))
+            }
             verdict => Some(verdict),
         };
         match level {
@@ -57,12 +57,12 @@ impl<'h> ExactChecker<'h> {
             // The session-based read committed axiom is stronger than Adya's, because it also requires monotonic reads.
             Model::MonotonicAtomicView | Model::ReadAtomic => Some(unordered_sessions()?.check_axiom(level, txns)),
             Model::Causal => Some(ordered_sessions.check_axiom(level, txns)),
-            Model::SnapshotIsolation => search_without_session_order(order_search::OrderKind::Snapshot),
-            Model::Serializable => search_without_session_order(order_search::OrderKind::Serial),
-            Model::StrongSessionSnapshotIsolation => search(ordered_sessions, order_search::OrderKind::Snapshot, None),
-            Model::StrongSessionSerializable => search(ordered_sessions, order_search::OrderKind::Serial, None),
-            Model::StrongSnapshotIsolation => search(ordered_sessions, order_search::OrderKind::Snapshot, Some(txns)),
-            Model::StrictSerializable => search(ordered_sessions, order_search::OrderKind::Serial, Some(txns)),
+            Model::SnapshotIsolation => search_without_session_order(OrderKind::Snapshot),
+            Model::Serializable => search_without_session_order(OrderKind::Serial),
+            Model::StrongSessionSnapshotIsolation => search(ordered_sessions, OrderKind::Snapshot, None),
+            Model::StrongSessionSerializable => search(ordered_sessions, OrderKind::Serial, None),
+            Model::StrongSnapshotIsolation => search(ordered_sessions, OrderKind::Snapshot, Some(txns)),
+            Model::StrictSerializable => search(ordered_sessions, OrderKind::Serial, Some(txns)),
             _ => None,
         }
     }

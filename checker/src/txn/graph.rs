@@ -8,6 +8,11 @@
 
 use std::collections::VecDeque;
 
+use super::model::Scope;
+use crate::collect_map::CollectMap;
+use crate::history::compact::to_u32;
+use crate::sort;
+
 /// A write-write dependency: the target overwrote the source's write.
 pub(crate) const WW: u8 = 1;
 /// A write-read dependency: the target read the source's write.
@@ -18,6 +23,9 @@ pub(crate) const RW: u8 = 4;
 pub(crate) const PROCESS: u8 = 8;
 /// A real-time edge: the source completed before the target was invoked.
 pub(crate) const REALTIME: u8 = 16;
+
+/// Each scope, and the kind of edge that it adds to the data dependencies.
+pub(crate) const SCOPES: [(Scope, u8); 3] = [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)];
 
 /// Collects edges and builds a [`Graph`].
 #[derive(Default)]
@@ -30,7 +38,7 @@ pub(crate) struct GraphBuilder {
 impl GraphBuilder {
     /// Creates a builder for a graph of `txn_count` transactions.
     pub(crate) fn new(txn_count: usize) -> GraphBuilder {
-        let txn_count = u32::try_from(txn_count).expect("a history in memory has fewer than 2^32 transactions");
+        let txn_count = to_u32(txn_count);
         GraphBuilder { txn_count, node_count: txn_count, edges: Vec::new() }
     }
 
@@ -58,16 +66,9 @@ impl GraphBuilder {
             }
             return;
         }
-        let mut targets = targets.to_vec();
-        targets.sort_unstable();
-        targets.dedup();
-        let (prefix_chain_start, suffix_chain_start) = (
-            self.node_count,
-            self.node_count + u32::try_from(targets.len()).expect("the count is less than the number of nodes"),
-        );
-        for _ in 0..2 * targets.len() {
-            self.add_auxiliary_node();
-        }
+        let targets = sort::unique(targets.iter().copied());
+        let (prefix_chain_start, suffix_chain_start) = (self.node_count, self.node_count + to_u32(targets.len()));
+        self.node_count += 2 * to_u32(targets.len());
         for (offset, target) in (0u32..).zip(&targets) {
             self.edges.push((prefix_chain_start + offset, *target, kind));
             self.edges.push((suffix_chain_start + offset, *target, kind));
@@ -76,13 +77,13 @@ impl GraphBuilder {
                 self.edges.push((suffix_chain_start + offset - 1, suffix_chain_start + offset, kind));
             }
         }
-        let last_index = u32::try_from(targets.len() - 1).expect("the count is less than the number of nodes");
+        let last_index = to_u32(targets.len() - 1);
         for source in sources {
             let Ok(index) = targets.binary_search(source) else {
                 self.edges.push((*source, suffix_chain_start, kind));
                 continue;
             };
-            let index = u32::try_from(index).expect("the count is less than the number of nodes");
+            let index = to_u32(index);
             if index > 0 {
                 self.edges.push((*source, prefix_chain_start + index - 1, kind));
             }
@@ -177,6 +178,15 @@ impl Graph {
         self.edges.len()
     }
 
+    /// Returns the number of edges that lead to each node.
+    pub(crate) fn in_degrees(&self) -> Vec<u32> {
+        let mut degrees = vec![0; self.node_count()];
+        for (to, _) in &self.edges {
+            degrees[*to as usize] += 1;
+        }
+        degrees
+    }
+
     /// Returns the outgoing edges of `node`, as `(target, kind)`.
     pub(crate) fn outgoing(&self, node: u32) -> &[(u32, u8)] {
         &self.edges[self.offsets[node as usize] as usize..self.offsets[node as usize + 1] as usize]
@@ -215,7 +225,7 @@ impl Graph {
         };
         let mut next_edge_index = vec![0u32; state_count];
         let mut call_stack = Vec::new();
-        for root in 0..u32::try_from(state_count).expect("positions are counted in 32 bits") {
+        for root in 0..to_u32(state_count) {
             if tarjan.discovery_index[root as usize] != UNASSIGNED {
                 continue;
             }
@@ -242,9 +252,16 @@ impl Graph {
         (tarjan.component_ids, tarjan.component_sizes)
     }
 
+    /// Returns the nodes of each strongly connected component that contains a cycle of the edges in `edge_mask`, in
+    /// ascending order.
+    pub(crate) fn cyclic_components(&self, edge_mask: u8) -> Vec<Vec<u32>> {
+        let (component_ids, sizes) = self.components(Traversal { edge_mask, no_adjacent_rw: false });
+        let cyclic_nodes = component_ids.into_iter().zip(0..).filter(|(id, _)| sizes[*id as usize] > 1);
+        cyclic_nodes.collect_groups().into_values().collect()
+    }
+
     /// Returns the subgraph induced by `nodes`, which must be sorted. Nodes are renumbered by their index in `nodes`.
     pub(crate) fn subgraph(&self, nodes: &[u32]) -> Graph {
-        let to_u32 = |count: usize| u32::try_from(count).expect("a part is smaller than the whole");
         let txn_count = to_u32(nodes.partition_point(|node| *node < self.txn_count));
         let mut offsets = vec![0];
         let mut edges = Vec::new();
@@ -283,11 +300,9 @@ impl Tarjan {
     fn leave(&mut self, state: u32, parent: Option<u32>) {
         let low_link = self.low_link[state as usize];
         if low_link == self.discovery_index[state as usize] {
-            let component_id =
-                u32::try_from(self.component_sizes.len()).expect("there are no more components than positions");
+            let component_id = to_u32(self.component_sizes.len());
             let start = self.stack.iter().rposition(|member| *member == state).expect("the node was visited");
-            self.component_sizes
-                .push(u32::try_from(self.stack.len() - start).expect("there are no more members than positions"));
+            self.component_sizes.push(to_u32(self.stack.len() - start));
             for member in self.stack.drain(start..) {
                 self.component_ids[member as usize] = component_id;
             }

@@ -82,7 +82,7 @@ impl Checker for LongFork {
 
 /// Finds a read of a value that no operation tried to write. A fragment that records no writes is not checked.
 fn find_garbage_read(operations: &[Operation<'_>], groups: &ReadGroups<'_>) -> Option<Evidence> {
-    let steps = operations.iter().flat_map(|operation| operation.invocation.value.as_list().unwrap_or_default());
+    let steps = operations.iter().flat_map(|operation| operation.argument().as_list().unwrap_or_default());
     let writes: BTreeSet<(&Value, &Value)> = steps
         .filter_map(|step| match step.as_list()? {
             [kind, key, value] if kind.as_text() == Some("w") => Some((key, value)),

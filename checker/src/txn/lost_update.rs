@@ -1,7 +1,7 @@
 //! Detects lost updates, in which two committed transactions read the same version of a key and both write that key.
 
 use super::analysis::Analysis;
-use super::decode::{Mop, TxnOutcome, Txns};
+use super::decode::{Mop, Txns};
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 
@@ -14,9 +14,9 @@ pub(crate) fn find_lost_updates<'t, 'h: 't, V: Ord>(
     version_of: impl Fn(&'t Mop<'h>) -> V,
 ) {
     let mut updates: Vec<(u32, V, u32, &Mop)> = Vec::new();
-    for (txn, outcome) in txns.outcomes() {
+    for txn in txns.committed() {
         let mops = txns.mops(txn);
-        if outcome != TxnOutcome::Committed || !mops.iter().any(|mop| mop.is_write) {
+        if !mops.iter().any(|mop| mop.is_write) {
             continue;
         }
         let mut mops_by_key: Vec<(u32, usize)> = mops.iter().map(|mop| mop.key).zip(0..).collect();

@@ -233,46 +233,31 @@ impl Model {
     /// Returns whether the analysis searches for every anomaly that this model forbids, so that finding none proves the
     /// model. Any other model is proven only through a stronger model that implies it.
     pub fn is_decidable(self) -> bool {
-        matches!(
-            self,
-            Model::StrictSerializable
-                | Model::StrongSessionSerializable
-                | Model::Serializable
-                | Model::StrongSnapshotIsolation
-                | Model::StrongSessionSnapshotIsolation
-                | Model::SnapshotIsolation
-                | Model::ParallelSnapshotIsolation
-                | Model::RepeatableRead
-                | Model::ConsistentView
-                | Model::ReadAtomic
-                | Model::StrongReadCommitted
-                | Model::StrongSessionReadCommitted
-                | Model::ReadCommitted
-                | Model::StrongReadUncommitted
-                | Model::StrongSessionReadUncommitted
-                | Model::ReadUncommitted
-        )
+        self.max_cycle_class().is_some() || self == Model::ReadAtomic
     }
 
     fn forbids_cycle(self, class: CycleClass, scope: Scope) -> bool {
-        let (max_class, max_scope) = match self {
-            Model::ReadUncommitted => (CycleClass::G0, Scope::Data),
-            Model::StrongSessionReadUncommitted => (CycleClass::G0, Scope::Process),
-            Model::StrongReadUncommitted => (CycleClass::G0, Scope::Realtime),
-            Model::ReadCommitted => (CycleClass::G1c, Scope::Data),
-            Model::StrongSessionReadCommitted => (CycleClass::G1c, Scope::Process),
-            Model::StrongReadCommitted => (CycleClass::G1c, Scope::Realtime),
+        Some(class) <= self.max_cycle_class() && scope <= self.scope()
+    }
+
+    /// Returns the widest class of cycles that this model forbids in its scope, if it is defined by cycles.
+    fn max_cycle_class(self) -> Option<CycleClass> {
+        Some(match self {
+            Model::ReadUncommitted | Model::StrongSessionReadUncommitted | Model::StrongReadUncommitted => {
+                CycleClass::G0
+            }
+            Model::ReadCommitted | Model::StrongSessionReadCommitted | Model::StrongReadCommitted => CycleClass::G1c,
             // See Cerone & Gotsman, "Analysing snapshot isolation" (2018), theorem 9, without sessions.
-            Model::ConsistentView | Model::ParallelSnapshotIsolation => (CycleClass::GSingle, Scope::Data),
-            Model::SnapshotIsolation => (CycleClass::GNonadjacent, Scope::Data),
-            Model::StrongSessionSnapshotIsolation => (CycleClass::GNonadjacent, Scope::Process),
-            Model::StrongSnapshotIsolation => (CycleClass::GNonadjacent, Scope::Realtime),
-            Model::RepeatableRead | Model::Serializable => (CycleClass::G2Item, Scope::Data),
-            Model::StrongSessionSerializable => (CycleClass::G2Item, Scope::Process),
-            Model::StrictSerializable => (CycleClass::G2Item, Scope::Realtime),
-            _ => return false,
-        };
-        class <= max_class && scope <= max_scope
+            Model::ConsistentView | Model::ParallelSnapshotIsolation => CycleClass::GSingle,
+            Model::SnapshotIsolation | Model::StrongSessionSnapshotIsolation | Model::StrongSnapshotIsolation => {
+                CycleClass::GNonadjacent
+            }
+            Model::RepeatableRead
+            | Model::Serializable
+            | Model::StrongSessionSerializable
+            | Model::StrictSerializable => CycleClass::G2Item,
+            _ => return None,
+        })
     }
 }
 

@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::append::{Lists, key_evidence};
+use super::append_cases::strip_own_appends;
 use super::decode::{TxnOutcome, Txns};
 use super::definitions::Read;
 use super::graph::{GraphBuilder, RW, WR, WW};
 use super::register::Writes;
-use crate::{Evidence, Value};
+use crate::history::compact::to_u32;
+use crate::{Evidence, Value, sort};
 
 /// The writer that each read observed, and the known part of each key's version order.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Observations {
     /// The external reads of each transaction, in execution order.
     pub(crate) reads: Vec<Vec<Read>>,
@@ -57,11 +59,10 @@ impl Observations {
         let txns = lists.txns;
         let mut observations = Observations::new(txns);
         for (key, list) in (0..).zip(&lists.by_key) {
-            let is_not_aborted = |txn: &u32| !txns.is_aborted(*txn);
             let mut ordered_writers: Vec<usize> = list
                 .element_order
                 .iter()
-                .filter_map(|(_, txn)| txn.filter(is_not_aborted))
+                .filter_map(|(_, txn)| lists.unless_aborted(*txn))
                 .map(|txn| txn as usize)
                 .collect();
             ordered_writers.dedup();
@@ -73,13 +74,12 @@ impl Observations {
         }
         for (key, list) in (0..).zip(&lists.by_key) {
             let key_writers = &observations.ordered_writers[&key];
+            let unread_writers = lists.unread_writers(list).into_iter().map(|txn| txn as usize);
             let unread_writers =
-                list.appends.iter().filter(|append| append.position.is_none()).map(|append| append.txn as usize);
-            let unread_writers: BTreeSet<usize> =
-                unread_writers.filter(|txn| observations.took_effect[*txn] && !key_writers.contains(txn)).collect();
-            observations.unordered_writers.insert(key, unread_writers.into_iter().collect());
+                sort::unique(unread_writers.filter(|txn| observations.took_effect[*txn] && !key_writers.contains(txn)));
+            observations.unordered_writers.insert(key, unread_writers);
         }
-        for (txn, _) in txns.outcomes().filter(|(txn, _)| !txns.is_aborted(*txn)) {
+        for txn in txns.not_aborted() {
             observations.record_writes(txns, txn);
             let mut own_appends_by_key: BTreeMap<u32, Vec<&Value>> = BTreeMap::new();
             for (position, mop) in txns.mops(txn).iter().enumerate() {
@@ -89,16 +89,10 @@ impl Observations {
                     continue;
                 }
                 let elements = mop.list();
-                let split_list =
-                    elements.len().checked_sub(own_appends.len()).map(|prefix_len| elements.split_at(prefix_len));
-                let foreign_prefix = if let Some((foreign_prefix, _)) =
-                    split_list.filter(|(_, last)| last.iter().eq(own_appends.iter().copied()))
-                {
-                    foreign_prefix
-                } else {
+                let foreign_prefix = strip_own_appends(elements, own_appends).unwrap_or_else(|| {
                     observations.record_missed_own_write(txns, txn, mop.key, mop.value);
                     elements
-                };
+                });
                 let list = &lists.by_key[mop.key as usize];
                 let writer =
                     foreign_prefix.last().and_then(|last| list.find_append(last)).map(|append| append.txn as usize);
@@ -144,7 +138,7 @@ impl Observations {
                 observations.reads[txn as usize].push(Read { key: mop.key, writer: source_writer, position });
             }
         }
-        for (txn, _) in txns.outcomes().filter(|(_, outcome)| *outcome != TxnOutcome::Aborted) {
+        for txn in txns.not_aborted() {
             observations.record_writes(txns, txn);
             if observations.took_effect[txn as usize] {
                 for key in observations.writes[txn as usize].keys() {
@@ -157,7 +151,6 @@ impl Observations {
 
     /// Adds the known data dependencies to `graph`. Process and real-time edges are not included.
     pub(crate) fn add_edges(&self, graph: &mut GraphBuilder) {
-        let to_u32 = |txn: usize| u32::try_from(txn).expect("transactions are counted in 32 bits");
         let keys: BTreeSet<u32> = self.ordered_writers.keys().chain(self.unordered_writers.keys()).copied().collect();
         let mut readers: BTreeMap<(u32, Option<usize>), Vec<u32>> = BTreeMap::new();
         for (reader, reads) in self.reads.iter().enumerate() {
@@ -166,15 +159,11 @@ impl Observations {
                 readers.entry((read.key, read.writer)).or_default().push(to_u32(reader));
             }
         }
-        let no_writers = Vec::new();
         for key in keys {
-            let (ordered_writers, unordered_writers) = (
-                self.ordered_writers.get(&key).unwrap_or(&no_writers),
-                self.unordered_writers.get(&key).unwrap_or(&no_writers),
-            );
-            let unordered_writers: Vec<u32> = unordered_writers.iter().map(|txn| to_u32(*txn)).collect();
+            let unordered_writers: Vec<u32> =
+                self.unordered_writers.get(&key).into_iter().flatten().map(|txn| to_u32(*txn)).collect();
             let mut previous_writer = None;
-            for writer in ordered_writers {
+            for writer in self.ordered_writers.get(&key).into_iter().flatten() {
                 let previous_readers = readers.get(&(key, previous_writer)).into_iter().flatten();
                 previous_readers.for_each(|reader| graph.add_edge(*reader, to_u32(*writer), RW));
                 if let Some(previous_writer) = previous_writer {
@@ -182,8 +171,8 @@ impl Observations {
                 }
                 previous_writer = Some(*writer);
             }
-            for txn in previous_writer.iter().flat_map(|_| &unordered_writers) {
-                graph.add_edge(to_u32(previous_writer.expect("the list is not empty")), *txn, WW);
+            if let Some(last_writer) = previous_writer {
+                graph.connect_all(&[to_u32(last_writer)], &unordered_writers, WW);
             }
             graph.connect_all(readers.get(&(key, previous_writer)).map_or(&[], Vec::as_slice), &unordered_writers, RW);
         }

@@ -41,7 +41,7 @@ struct OrderSearch<'s> {
 /// Searches for an order that satisfies `level`. If `real_time_txns` is given, the order must also respect real time.
 pub(crate) fn search_for_order(sessions: &Sessions, level: OrderKind, real_time_txns: Option<&Txns>) -> Verdict {
     let search = OrderSearch::new(sessions, level, real_time_txns);
-    let initial_frame = Frame::new(vec![0; sessions.txns_by_session.len()]);
+    let initial_frame = Frame { state: vec![0; sessions.txns_by_session.len()], latest_writers: BTreeMap::new() };
     let mut visited: BTreeSet<State> = BTreeSet::from([initial_frame.state.clone()]);
     let mut stack = vec![(initial_frame, 0)];
     while let Some((frame, next_session)) = stack.last_mut() {
@@ -81,12 +81,6 @@ pub(crate) fn search_for_order(sessions: &Sessions, level: OrderKind, real_time_
 struct Frame {
     state: State,
     latest_writers: BTreeMap<u32, u32>,
-}
-
-impl Frame {
-    fn new(state: State) -> Frame {
-        Frame { state, latest_writers: BTreeMap::new() }
-    }
 }
 
 impl<'s> OrderSearch<'s> {

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Model;
 use crate::collect_map::CollectMap;
-use crate::{Cause, Event, History, Kind, Operation, Outcome, Value, Verdict};
+use crate::{Event, History, Kind, Operation, Outcome, Value, Verdict};
 
 /// The condition that a predicate read applies to each key's value.
 enum Predicate<'h> {
@@ -87,17 +87,15 @@ fn parse_steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Optio
 pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistories, String>> {
     let uses_predicates =
         |event: &Event| &*event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
-    history.events.iter().any(|event| event.client_process().is_some() && uses_predicates(event)).then(|| {
+    history.events.iter().any(|event| event.is_client() && uses_predicates(event)).then(|| {
         let operations = history.operations().map_err(|error| error.to_string())?;
         let (versions_by_key, is_initialized) = (collect_versions(&operations), begins_with_init(&operations));
         let convert = |with_predicates: bool| {
             let mut item_history = history.clone();
             for (operation_number, operation) in operations.iter().enumerate() {
-                let event_positions =
-                    [Some((operation.invoked_at, false)), operation.completed_at.map(|position| (position, true))];
-                for (position, is_completion) in event_positions.into_iter().flatten() {
+                for position in operation.positions() {
                     let event = &mut item_history.events[position];
-                    let has_results = is_completion && event.kind == Kind::Ok;
+                    let has_results = event.kind == Kind::Ok;
                     let converter = TxnConverter {
                         versions_by_key: &versions_by_key,
                         operation_number,
@@ -147,7 +145,7 @@ pub(crate) fn decide_levels(
 /// Returns an unknown verdict for every level. This is used when the versions that a predicate observed cannot be
 /// determined.
 pub(crate) fn unknown_verdicts(reason: &str) -> BTreeMap<Model, Verdict> {
-    Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(reason.to_owned())))).collect_map()
+    Model::ALL.iter().map(|level| (*level, Verdict::undecided(reason))).collect_map()
 }
 
 /// A marker key that `init` writes and that every committed transaction reads. The resulting dependency orders `init`
@@ -164,10 +162,10 @@ fn initial_writes(contents: &Value) -> Value {
 /// Returns whether `init` succeeded before any other operation began, and at least one later operation reads.
 fn begins_with_init(operations: &[Operation<'_>]) -> bool {
     let has_reads =
-        |operation: &Operation<'_>| parse_steps(&operation.invocation.value).any(|(f, ..)| matches!(f, "r" | "rp"));
+        |operation: &Operation<'_>| parse_steps(operation.argument()).any(|(f, ..)| matches!(f, "r" | "rp"));
     operations.split_first().is_some_and(|(first, others)| {
         let precedes_others = first.completed_at.is_some_and(|end| others.iter().all(|other| end < other.invoked_at));
-        &*first.invocation.f == "init" && precedes_others && first.is_ok() && others.iter().any(has_reads)
+        first.f() == "init" && precedes_others && first.is_ok() && others.iter().any(has_reads)
     })
 }
 
@@ -179,8 +177,8 @@ fn collect_versions(operations: &[Operation<'_>]) -> VersionsByKey {
     let (mut versions_by_key, mut initial_keys) = (VersionsByKey::new(), BTreeSet::new());
     for (operation_number, operation) in operations.iter().enumerate() {
         let may_have_written = operation.outcome() != Outcome::Fail;
-        let value = &operation.invocation.value;
-        if &*operation.invocation.f == "init" {
+        let value = operation.argument();
+        if operation.f() == "init" {
             for (key, value) in value.as_map().into_iter().flatten().filter(|_| may_have_written) {
                 versions_by_key.entry(key.clone()).or_default().push((Some(operation_number), Some(value.clone())));
                 initial_keys.insert(key.clone());

@@ -5,8 +5,6 @@
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-use hashbrown::HashMap;
-
 use super::analysis::{Analysis, add_order_edges};
 use super::append::key_evidence;
 use super::cycles::Dependency;
@@ -15,7 +13,7 @@ use super::graph::{GraphBuilder, RW, WR, WW};
 use super::model::{Anomaly, Model};
 use super::versions::{Versions, external_accesses};
 use crate::collect_map::CollectMap;
-use crate::hash::BuildWordHasher;
+use crate::hash::{BuildWordHasher, HashMap};
 use crate::{Checker, History, Value, Verdict};
 
 /// The per-key assumptions that are used to infer version orders. The initial version (nil) always comes first.
@@ -177,7 +175,7 @@ pub(crate) struct Writes<'h> {
     /// again.
     entries: Vec<(u32, &'h Value, u32, bool)>,
     /// The index in `entries` of the first write of each key and value.
-    first_index: HashMap<(u32, &'h Value), usize, BuildWordHasher>,
+    first_index: HashMap<(u32, &'h Value), usize>,
 }
 
 impl<'h> Writes<'h> {
@@ -272,7 +270,7 @@ impl<'h> Writes<'h> {
             return BTreeMap::new();
         }
         let mut unwritten_values: BTreeMap<u32, BTreeSet<&Value>> = BTreeMap::new();
-        for mop in txns.outcomes().flat_map(|(txn, _)| txns.mops(txn)).filter(|mop| !mop.is_write) {
+        for mop in txns.committed().flat_map(|txn| txns.mops(txn)).filter(|mop| !mop.is_write) {
             if self.writer(mop.key, mop.value).is_none() {
                 unwritten_values.entry(mop.key).or_default().insert(mop.value);
             }
@@ -314,10 +312,7 @@ impl<'h> Writes<'h> {
 }
 
 fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis) {
-    for (txn, outcome) in txns.outcomes() {
-        if outcome != TxnOutcome::Committed || txns.mops(txn).len() < 2 {
-            continue;
-        }
+    for txn in txns.committed().filter(|txn| txns.mops(*txn).len() > 1) {
         let mut current_values: BTreeMap<u32, &Value> = BTreeMap::new();
         for mop in txns.mops(txn) {
             let conflicting_value = current_values
@@ -342,9 +337,9 @@ fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph
     let is_not_aborted = |txn: &u32| !txns.is_aborted(*txn);
     let mut version_readers: Vec<Vec<u32>> = vec![Vec::new(); versions.entries.len()];
     let mut version_writers: Vec<Option<u32>> = vec![None; versions.entries.len()];
-    for (txn, outcome) in txns.outcomes().filter(|(txn, _)| is_not_aborted(txn)) {
+    for txn in txns.not_aborted() {
         for (key, access) in external_accesses(txns.mops(txn)) {
-            if let Some(read) = access.first_read.filter(|_| outcome == TxnOutcome::Committed) {
+            if let Some(read) = access.first_read.filter(|_| txns.outcome(txn) == TxnOutcome::Committed) {
                 if let Some(writer) = writes.writer(key, read).map(|w| w.0).filter(is_not_aborted) {
                     graph.add_edge(writer, txn, WR);
                 }
@@ -359,11 +354,7 @@ fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph
         let version = successors[0].0 as usize;
         let overwriter_txns: Vec<u32> =
             successors.iter().filter_map(|(_, next_version)| version_writers[*next_version as usize]).collect();
-        if let Some(writer) = version_writers[version] {
-            for overwriter in &overwriter_txns {
-                graph.add_edge(writer, *overwriter, WW);
-            }
-        }
+        graph.connect_all(version_writers[version].as_slice(), &overwriter_txns, WW);
         graph.connect_all(&version_readers[version], &overwriter_txns, RW);
     }
 }

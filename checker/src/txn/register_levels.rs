@@ -13,7 +13,7 @@ use super::model::Model;
 use super::observations::Observations;
 use super::register::{Assumptions, UnwrittenValuePolicy, Writes, analyze};
 use crate::collect_map::CollectMap;
-use crate::{Cause, History, Value, Verdict};
+use crate::{History, Value, Verdict};
 
 /// Returns a verdict for every level.
 ///
@@ -77,10 +77,9 @@ pub(crate) fn levels_with_unwritten_policy(
         let exact_verdict = exact_verdict.filter(|verdict| {
             is_level_named || inferred_verdict != Verdict::VALID || !matches!(verdict, Verdict::Unknown(_))
         });
-        let weaker = model.implied_models().into_iter().filter_map(|weaker| verdicts.get(&weaker));
-        let weaker_violation = weaker.into_iter().find(|weaker| weaker.is_invalid()).cloned();
-        let is_decided_by_reads = Model::StrongReadCommitted.implied_models().contains(&model);
-        let is_unproven = is_level_named && inferred_verdict == Verdict::VALID && !is_decided_by_reads;
+        let mut weaker = model.implied_models().into_iter().filter_map(|weaker| verdicts.get(&weaker));
+        let weaker_violation = weaker.find(|weaker| weaker.is_invalid()).cloned();
+        let is_unproven = is_level_named && inferred_verdict == Verdict::VALID && model.requires_read_own_writes();
         let fallback = if is_unproven { unproven_verdict(model) } else { inferred_verdict };
         verdicts.insert(model, weaker_violation.or(exact_verdict).unwrap_or(fallback));
     }
@@ -113,7 +112,7 @@ pub(crate) fn levels_with_unwritten_policy(
 /// their transactions adds no cycle.
 fn unproven_verdict(model: Model) -> Verdict {
     let reason = format!("no violation of {model} was found, but the reads do not determine the order of all versions");
-    Verdict::Unknown(Cause::Undecided(reason))
+    Verdict::undecided(reason)
 }
 
 /// Decides levels directly from their definitions. If there are few version orders, this decides every level. Otherwise
@@ -156,13 +155,11 @@ fn likely_commit_order(
     observations: &Observations,
     sort_key: fn(&Txns, usize) -> usize,
 ) -> Option<Vec<usize>> {
-    let source_writers =
-        |txn: usize| observations.reads[txn].iter().filter_map(|read| read.writer).collect::<BTreeSet<usize>>();
     let mut readers: Vec<Vec<usize>> = vec![Vec::new(); txns.by_id.len()];
     let mut in_degree = vec![0; txns.by_id.len()];
     let effective_txns: Vec<usize> = (0..txns.by_id.len()).filter(|txn| observations.took_effect[*txn]).collect();
     for txn in &effective_txns {
-        for source in source_writers(*txn) {
+        for source in observations.reads[*txn].iter().filter_map(|read| read.writer) {
             readers[source].push(*txn);
             in_degree[*txn] += 1;
         }

@@ -4,16 +4,11 @@
 use std::ops::Index;
 
 /// A list of variable-length rows that share one buffer.
+#[derive(Default)]
 pub(crate) struct Rows<T> {
     items: Vec<T>,
     /// The end offset of each row in `items`.
     ends: Vec<usize>,
-}
-
-impl<T> Default for Rows<T> {
-    fn default() -> Rows<T> {
-        Rows { items: Vec::new(), ends: Vec::new() }
-    }
 }
 
 impl<T> Rows<T> {

@@ -11,7 +11,7 @@ use super::cycles::{find_shortest_cycle, format_cycle};
 use super::decode::{TxnOutcome, Txns};
 use super::graph::{GraphBuilder, PROCESS, WR, WW};
 use super::model::Model;
-use super::order_search;
+use super::order_search::{OrderKind, search_for_order};
 use super::register::Writes;
 use super::rows::Rows;
 use super::versions::external_accesses;
@@ -23,6 +23,7 @@ pub const SESSION_LEVELS: [Model; 5] =
     [Model::ReadCommitted, Model::ReadAtomic, Model::Causal, Model::SnapshotIsolation, Model::Serializable];
 
 /// A read of another transaction's write, or of the initial version.
+#[derive(Default)]
 pub(super) struct Read {
     pub(super) key: u32,
     /// The transaction that wrote the value, or `None` for the initial version, which precedes every write.
@@ -82,17 +83,16 @@ pub(super) fn check_levels(txns: &Txns, strongest: Model) -> BTreeMap<Model, Ver
     if let Some((_, problem)) = writes.duplicate_writes(txns).pop_first() {
         return for_all_levels(&Verdict::undecided(problem));
     }
-    let sessions = match Sessions::new(txns, &writes, true) {
-        Ok(sessions) => sessions,
-        Err(evidence) => return for_all_levels(&Verdict::Invalid(vec![*evidence])),
-    };
-    sessions.decide_levels(requested_levels, txns)
+    match Sessions::new(txns, &writes, true) {
+        Ok(sessions) => sessions.decide_levels(requested_levels, txns),
+        Err(verdict) => for_all_levels(&verdict),
+    }
 }
 
 impl Sessions {
     /// Groups `txns` into sessions. If `keep_session_order` is `false`, each transaction forms its own session. Returns
-    /// evidence as the error if a read is invalid at every level.
-    pub(super) fn new(txns: &Txns, writes: &Writes, keep_session_order: bool) -> Result<Sessions, Box<Evidence>> {
+    /// the verdict as the error if a read is invalid at every level.
+    pub(super) fn new(txns: &Txns, writes: &Writes, keep_session_order: bool) -> Result<Sessions, Verdict> {
         let txn_count = txns.by_id.len();
         let (predecessors, is_present) = (vec![None; txn_count], vec![false; txn_count]);
         let mut sessions = Sessions { predecessors, is_present, key_count: txns.keys.len(), ..Sessions::default() };
@@ -152,8 +152,8 @@ impl Sessions {
 
     fn decide_level(&self, level: Model, txns: &Txns) -> Verdict {
         match level {
-            Model::SnapshotIsolation => order_search::search_for_order(self, order_search::OrderKind::Snapshot, None),
-            Model::Serializable => order_search::search_for_order(self, order_search::OrderKind::Serial, None),
+            Model::SnapshotIsolation => search_for_order(self, OrderKind::Snapshot, None),
+            Model::Serializable => search_for_order(self, OrderKind::Serial, None),
             _ => self.check_axiom(level, txns),
         }
     }
@@ -177,25 +177,16 @@ impl Sessions {
         match level {
             Model::ReadCommitted | Model::MonotonicAtomicView => self.apply_read_committed_axiom(&mut add_constraint),
             Model::ReadAtomic => self.apply_read_atomic_axiom(&mut add_constraint),
-            _ => match self.apply_causal_axiom(&mut add_constraint) {
-                Ok(()) => {}
-                Err(cause) => return Verdict::Unknown(cause),
-            },
+            _ => try_verdict!(self.apply_causal_axiom(&mut add_constraint)),
         }
         if let Some((writer, reader)) = stale_initial_read {
             let (writer_index, reader_index) = (txns.history_index(writer), txns.history_index(reader));
             let summary = format!(
                 "#{reader_index} sees #{writer_index}, but read the initial version of a key that #{writer_index} wrote"
             );
-            return Verdict::Invalid(vec![violation_evidence(
-                level,
-                summary,
-                vec![writer_index, reader_index],
-                Vec::new(),
-            )]);
+            return violation(level, summary, vec![writer_index, reader_index], Vec::new());
         }
-        let shortest_cycle = find_shortest_cycle(&graph.build());
-        let Some(cycle) = shortest_cycle else { return Verdict::VALID };
+        let Some(cycle) = find_shortest_cycle(&graph.build()) else { return Verdict::VALID };
         let steps = cycle.iter().map(|step| {
             let (from_index, to_index) = (txns.history_index(step.from), txns.history_index(step.to));
             match step.kind {
@@ -209,8 +200,7 @@ impl Sessions {
         });
         let operations: Vec<u64> = cycle.iter().map(|step| txns.history_index(step.from)).collect();
         let summary = format!("no commit order satisfies {level}: {} is a cycle", format_cycle(&operations));
-        let steps = steps.collect();
-        Verdict::Invalid(vec![violation_evidence(level, summary, operations, steps)])
+        violation(level, summary, operations, steps.collect())
     }
 
     pub(super) fn present_txns(&self) -> impl Iterator<Item = u32> + '_ {
@@ -218,14 +208,13 @@ impl Sessions {
     }
 }
 
-/// Returns the reads in `txn` that observe other transactions or the initial version. Returns evidence as the error if
-/// a read contradicts its own transaction, or returns a value that is unwritten, aborted or intermediate.
-fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, Box<Evidence>> {
+/// Returns the reads in `txn` that observe other transactions or the initial version. Returns the verdict as the error
+/// if a read contradicts its own transaction, or returns a value that is unwritten, aborted or intermediate.
+fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, Verdict> {
     let mut own_writes: BTreeMap<u32, &Value> = BTreeMap::new();
     let mut reads = Vec::new();
     let index = txns.history_index(txn);
-    let reject =
-        |summary: String| Err(Box::new(violation_evidence(Model::ReadCommitted, summary, vec![index], Vec::new())));
+    let reject = |summary: String| Err(violation(Model::ReadCommitted, summary, vec![index], Vec::new()));
     for mop in txns.mops(txn) {
         let (key, value) = (txns.keys[mop.key as usize], mop.value);
         if mop.is_write {
@@ -246,10 +235,12 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
     Ok(reads)
 }
 
-/// Builds the evidence for a violation of `level`.
-fn violation_evidence(level: Model, summary: String, operations: Vec<u64>, mut steps: Vec<String>) -> Evidence {
+/// Builds the verdict for a violation of `level`.
+fn violation(level: Model, summary: String, operations: Vec<u64>, mut steps: Vec<String>) -> Verdict {
     if steps.is_empty() {
         steps.push(summary.clone());
     }
-    Evidence { anomaly: format!("not-{level}"), summary, operations, steps, ..Evidence::default() }.sorted()
+    Verdict::Invalid(vec![
+        Evidence { anomaly: format!("not-{level}"), summary, operations, steps, ..Evidence::default() }.sorted(),
+    ])
 }

@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 
 use crate::finding::Finding;
 use crate::finding::data::SnapshotAnomaly;
-use crate::history::Operation;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// Checks that swaps are atomic. `create` takes a unique value, `swap` takes the names of two objects, and `read`
 /// returns a map from object to value. Each key is an independent group of objects.
@@ -36,11 +35,11 @@ fn group_operations(history: &History) -> Result<Groups<'_>, String> {
         if operation.outcome() == Outcome::Fail {
             continue;
         }
-        let group = groups.entry(&operation.invocation.key).or_default();
+        let group = groups.entry(operation.key()).or_default();
         let index = operation.index();
         match (operation.f(), operation.outcome()) {
             ("create", _) => {
-                if group.creations.insert(&operation.invocation.value, operation).is_some() {
+                if group.creations.insert(operation.argument(), operation).is_some() {
                     return Err(format!("#{index} created a duplicate value; created values must be unique"));
                 }
             }
@@ -174,7 +173,7 @@ impl<'h> ObjectGroup<'h> {
         };
         let evidence =
             Evidence { steps, culprit: Some(index), ..Evidence::new(anomaly_name, key, operations).sorted() };
-        Finding::new(Box::new(anomaly), evidence)
+        Finding::new(anomaly, evidence)
     }
 
     /// Describes what is known about the other half of a swap when no later snapshot is consistent.
@@ -203,7 +202,7 @@ impl<'h> ObjectGroup<'h> {
 
 /// Returns the names of the objects that a swap exchanges.
 fn swapped_objects<'h>(swap: &Operation<'h>) -> &'h [Value] {
-    swap.invocation.value.as_list().unwrap_or_default()
+    swap.argument().as_list().unwrap_or_default()
 }
 
 /// Describes what the consistent snapshot `next_consistent` implies about the earlier inconsistent `read`.

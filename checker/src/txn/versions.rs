@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use super::analysis::Analysis;
 use super::append::key_evidence;
 use super::decode::{Mop, TxnOutcome, Txns};
-use super::graph::{GraphBuilder, Traversal, WW};
+use super::graph::{GraphBuilder, WW};
 use super::model::Anomaly;
 use super::register::Assumptions;
-use crate::Value;
+use crate::history::compact::to_u32;
+use crate::{Value, sort};
 
 /// A transaction's externally visible read and write of one key.
 #[derive(Clone, Copy, Default)]
@@ -53,14 +54,10 @@ impl<'h> Versions<'h> {
         initial_values: &BTreeMap<u32, &Value>,
         analysis: &mut Analysis,
     ) -> Versions<'h> {
-        static NIL: Value = Value::Nil;
-        let mut all_versions: Vec<(u32, &'h Value)> = (0..).zip(&txns.keys).map(|(key, _)| (key, &NIL)).collect();
-        for (txn, _) in txns.outcomes().filter(|(_, outcome)| *outcome != TxnOutcome::Aborted) {
-            all_versions.extend(txns.mops(txn).iter().map(|mop| (mop.key, mop.value)));
-        }
-        all_versions.sort_unstable();
-        all_versions.dedup();
-        let mut versions = Versions { entries: all_versions, order_edges: Vec::new() };
+        let initial_versions = (0..).zip(&txns.keys).map(|(key, _)| (key, &Value::Nil));
+        let accessed_versions = txns.not_aborted().flat_map(|txn| txns.mops(txn)).map(|mop| (mop.key, mop.value));
+        let mut versions =
+            Versions { entries: sort::unique(initial_versions.chain(accessed_versions)), order_edges: Vec::new() };
         let mut edges_by_assumption: Vec<(&str, Vec<VersionPair>)> =
             vec![("the initial version comes first", versions.initial_version_edges(initial_values))];
         if assumptions.wfr_keys {
@@ -85,8 +82,7 @@ impl<'h> Versions<'h> {
     ///
     /// Panics if the version is not nil and was read or written only by aborted transactions, or by no transaction.
     pub(crate) fn version_id(&self, key: u32, value: &Value) -> u32 {
-        let index = self.entries.binary_search(&(key, value)).expect("every version was collected");
-        u32::try_from(index).expect("versions are counted in 32 bits")
+        to_u32(self.entries.binary_search(&(key, value)).expect("every version was collected"))
     }
 
     /// Returns whether there is a direct inferred edge from version `before` to version `after`.
@@ -115,7 +111,7 @@ impl<'h> Versions<'h> {
 
     fn writes_follow_reads_edges(&self, txns: &Txns) -> Vec<VersionPair> {
         let mut pairs = Vec::new();
-        for (txn, _) in txns.outcomes().filter(|(_, outcome)| *outcome == TxnOutcome::Committed) {
+        for txn in txns.committed() {
             for (key, access) in external_accesses(txns.mops(txn)) {
                 if let (Some(read), Some(written)) = (access.first_read, access.last_write) {
                     pairs.push((self.version_id(key, read), self.version_id(key, written)));
@@ -128,7 +124,7 @@ impl<'h> Versions<'h> {
     /// Returns, for each key, the first and last version that each transaction is known to have accessed.
     fn accesses_by_key(&self, txns: &Txns<'h>) -> BTreeMap<u32, Vec<(u32, VersionPair)>> {
         let mut accesses: BTreeMap<u32, Vec<(u32, VersionPair)>> = BTreeMap::new();
-        for (txn, _) in txns.outcomes().filter(|(_, outcome)| *outcome != TxnOutcome::Aborted) {
+        for txn in txns.not_aborted() {
             for (key, ExternalAccess { first_read: read, last_write: written }) in external_accesses(txns.mops(txn)) {
                 if let (Some(first), Some(last)) = (read.or(written), written.or(read)) {
                     accesses
@@ -192,41 +188,29 @@ impl<'h> Versions<'h> {
         txns: &Txns,
         analysis: &mut Analysis,
     ) {
-        let mut merged_edges = self.order_edges.clone();
-        merged_edges.extend(new_edges.into_iter().filter(|(before, after)| before != after));
-        merged_edges.sort_unstable();
-        merged_edges.dedup();
+        let new_edges = new_edges.into_iter().filter(|(before, after)| before != after);
+        let merged_edges = sort::unique(self.order_edges.iter().copied().chain(new_edges));
         let mut graph = GraphBuilder::new(self.entries.len());
         for (before, after) in &merged_edges {
             graph.add_edge(*before, *after, WW);
         }
-        let (component_ids, component_sizes) =
-            graph.build().components(Traversal { edge_mask: WW, no_adjacent_rw: false });
-        let mut cycles: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
-        for (version, component_id) in
-            component_ids.iter().enumerate().filter(|(_, component_id)| component_sizes[**component_id as usize] > 1)
-        {
-            cycles.entry(*component_id).or_default().push(version);
-        }
+        let cycles = graph.build().cyclic_components(WW);
         if cycles.is_empty() {
             self.order_edges = merged_edges;
             return;
         }
-        for members in cycles.values() {
+        for members in &cycles {
             analysis.add_anomaly(Anomaly::CyclicVersions, || self.cycle_evidence(assumption, members, txns));
         }
     }
 
-    fn cycle_evidence(&self, assumption: &str, cycle_versions: &[usize], txns: &Txns) -> crate::Evidence {
-        let key_id = self.entries[cycle_versions[0]].0;
-        let key = txns.keys[key_id as usize];
-        let values: Vec<String> = cycle_versions.iter().map(|member| self.entries[*member].1.to_string()).collect();
-        let touches_cycle =
-            |mop: &Mop| mop.key == key_id && cycle_versions.iter().any(|member| self.entries[*member].1 == mop.value);
-        let involved_txns = txns
-            .outcomes()
-            .filter(|(txn, outcome)| *outcome != TxnOutcome::Aborted && txns.mops(*txn).iter().any(touches_cycle));
-        let operations: Vec<u64> = involved_txns.map(|(txn, _)| txns.history_index(txn)).collect();
+    fn cycle_evidence(&self, assumption: &str, cycle_versions: &[u32], txns: &Txns) -> crate::Evidence {
+        let versions: Vec<_> = cycle_versions.iter().map(|version| self.entries[*version as usize]).collect();
+        let key = txns.keys[versions[0].0 as usize];
+        let values: Vec<String> = versions.iter().map(|(_, value)| value.to_string()).collect();
+        let touches_cycle = |mop: &Mop| versions.contains(&(mop.key, mop.value));
+        let involved_txns = txns.not_aborted().filter(|txn| txns.mops(*txn).iter().any(touches_cycle));
+        let operations: Vec<u64> = involved_txns.map(|txn| txns.history_index(txn)).collect();
         let culprit = *operations.last().expect("some transaction accessed the versions in a cycle");
         let values = values.join(", ");
         key_evidence(

@@ -24,16 +24,18 @@ impl Fault {
             Fault::Interleave { .. } => Family::Interleave,
             Fault::Skew { .. } => Family::Skew,
             Fault::Slow { .. } | Fault::Throttle { .. } => Family::Slow,
-            Fault::Weather { mishap: MessageFault::Loss, .. } => Family::Loss,
-            Fault::Weather { mishap: MessageFault::Duplication, .. } => Family::Duplication,
-            Fault::Weather { mishap: MessageFault::Reordering | MessageFault::Delay | MessageFault::Echo, .. } => {
-                Family::Reordering
-            }
-            Fault::Weather { mishap: MessageFault::Corruption, .. } => Family::Corruption,
-            Fault::Disk { trouble: DiskFaultKind::Full, .. } => Family::DiskFull,
-            Fault::Disk { trouble: DiskFaultKind::SyncFails, .. } => Family::FailedSync,
-            Fault::Disk { trouble: DiskFaultKind::SyncLies, .. } => Family::LyingSync,
-            Fault::Disk { trouble: DiskFaultKind::Slow(_), .. } => Family::SlowDisk,
+            Fault::Weather { mishap, .. } => match mishap {
+                MessageFault::Loss => Family::Loss,
+                MessageFault::Duplication => Family::Duplication,
+                MessageFault::Reordering | MessageFault::Delay | MessageFault::Echo => Family::Reordering,
+                MessageFault::Corruption => Family::Corruption,
+            },
+            Fault::Disk { trouble, .. } => match trouble {
+                DiskFaultKind::Full => Family::DiskFull,
+                DiskFaultKind::SyncFails => Family::FailedSync,
+                DiskFaultKind::SyncLies => Family::LyingSync,
+                DiskFaultKind::Slow(_) => Family::SlowDisk,
+            },
             Fault::FlipBit { .. } => Family::BitFlip,
             Fault::Reset { .. } | Fault::BlackHole { .. } => Family::Connection,
             Fault::Stop { new_address: true, .. } => Family::NewAddress,

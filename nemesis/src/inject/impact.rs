@@ -45,12 +45,14 @@ impl FaultImpacts {
 /// Returns the counter label for a fault that acts on individual messages, or `None` for other faults.
 pub(super) fn message_fault_label(fault: &Fault) -> Option<&'static str> {
     match fault {
-        Fault::Weather { mishap: MessageFault::Loss, .. } => Some("messages lost"),
-        Fault::Weather { mishap: MessageFault::Duplication, .. } => Some("messages doubled"),
-        Fault::Weather { mishap: MessageFault::Reordering, .. } => Some("messages overtaken"),
-        Fault::Weather { mishap: MessageFault::Corruption, .. } => Some("messages damaged"),
-        Fault::Weather { mishap: MessageFault::Delay, .. } => Some("messages late"),
-        Fault::Weather { mishap: MessageFault::Echo, .. } => Some("messages repeated late"),
+        Fault::Weather { mishap, .. } => Some(match mishap {
+            MessageFault::Loss => "messages lost",
+            MessageFault::Duplication => "messages doubled",
+            MessageFault::Reordering => "messages overtaken",
+            MessageFault::Corruption => "messages damaged",
+            MessageFault::Delay => "messages late",
+            MessageFault::Echo => "messages repeated late",
+        }),
         Fault::Throttle { .. } => Some("messages queued"),
         _ => None,
     }

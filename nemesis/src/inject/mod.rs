@@ -198,11 +198,10 @@ impl<M: Machines> Injector<M> {
     /// Kills the process on `host`. If `silently` is `true`, the messages that close its sockets are lost, so peers are
     /// not notified, as when a machine dies.
     fn kill(&mut self, sim: &mut Sim<'_>, host: &str, silently: bool) {
-        let peers: Vec<String> = self.cluster.hosts_with_clients().into_iter().filter(|peer| peer != host).collect();
-        if silently {
-            for peer in &peers {
-                self.links.suppress_delivery(sim, host, peer);
-            }
+        let mut silenced_peers = self.cluster.hosts_with_clients();
+        silenced_peers.retain(|peer| silently && peer != host);
+        for peer in &silenced_peers {
+            self.links.suppress_delivery(sim, host, peer);
         }
         if let Some(process) = Process::on_host(host) {
             process.begin_crash();
@@ -212,10 +211,8 @@ impl<M: Machines> Injector<M> {
         }
         sim.crash(host);
         self.machines.crashed(host);
-        if silently {
-            for peer in &peers {
-                self.links.restore_delivery(sim, host, peer);
-            }
+        for peer in &silenced_peers {
+            self.links.restore_delivery(sim, host, peer);
         }
         self.update_kernel(sim, host);
     }
@@ -282,19 +279,19 @@ impl<M: Machines> Injector<M> {
 
     /// Records the effects that the fault had while it was active.
     fn record_impact(&mut self, fault: &ActiveFault) {
-        let affected_count = fault.affected_message_count(self.machines.link_conditions());
-        if let Some(label) = impact::message_fault_label(&fault.fault) {
-            self.impacts.add_count(fault.id, label, affected_count);
-        }
-        if let Fault::Interleave { .. } = fault.fault {
-            let machines = fault.hosts.iter().filter_map(|host| self.machines.machine(host));
-            let stall_count = machines.map(|machine| machine.threads.take_stalls()).sum();
-            self.impacts.add_count(fault.id, "threads held up", stall_count);
-        }
-        if let Fault::Disk { trouble, .. } = fault.fault {
-            let affected_machines = fault.hosts.iter().filter_map(|host| self.machines.machine(host));
-            let affected_count = affected_machines.map(|machine| machine.disk.take_faulted_op_count()).sum();
-            self.impacts.add_count(fault.id, impact::disk_fault_label(trouble), affected_count);
-        }
+        let machines = fault.hosts.iter().filter_map(|host| self.machines.machine(host));
+        let (label, count) = match fault.fault {
+            Fault::Interleave { .. } => {
+                ("threads held up", machines.map(|machine| machine.threads.take_stalls()).sum())
+            }
+            Fault::Disk { trouble, .. } => {
+                (impact::disk_fault_label(trouble), machines.map(|machine| machine.disk.take_faulted_op_count()).sum())
+            }
+            _ => {
+                let Some(label) = impact::message_fault_label(&fault.fault) else { return };
+                (label, fault.affected_message_count(self.machines.link_conditions()))
+            }
+        };
+        self.impacts.add_count(fault.id, label, count);
     }
 }

@@ -87,7 +87,7 @@ impl FaultState {
     pub(super) fn delay_ms(&self, host_a: &str, host_b: &str) -> u64 {
         self.faults
             .values()
-            .filter(|fault| fault.hosts.iter().any(|host| host == host_a || host == host_b))
+            .filter(|fault| fault.targets_either(host_a, host_b))
             .map(|active_fault| active_fault.delay_ms)
             .sum()
     }
@@ -105,8 +105,7 @@ impl FaultState {
 
     /// Returns the combined message faults on a link. If several faults have the same type, the highest rate applies.
     pub(super) fn conditions(&self, from: &str, to: &str) -> Conditions {
-        let link_faults =
-            self.faults.values().filter(|fault| fault.hosts.iter().any(|host| host == from || host == to));
+        let link_faults = self.faults.values().filter(|fault| fault.targets_either(from, to));
         link_faults.map(|fault| conditions_for(&fault.fault)).fold(Conditions::default(), Conditions::combine)
     }
 
@@ -172,13 +171,17 @@ impl ActiveFault {
         fault
     }
 
+    fn targets_either(&self, host_a: &str, host_b: &str) -> bool {
+        self.hosts.iter().any(|host| host == host_a || host == host_b)
+    }
+
     /// Returns the pairs of hosts whose link this fault affects.
     pub(super) fn affected_links(&self, all_hosts: &[String]) -> Vec<(String, String)> {
         let affects_all_host_links = self.fault.class().degrades_links();
         let affects_link = |host_a: &String, host_b: &String| {
             self.fault.blocks(&self.hosts, host_a, host_b)
                 || self.fault.blocks(&self.hosts, host_b, host_a)
-                || (affects_all_host_links && (self.hosts.contains(host_a) || self.hosts.contains(host_b)))
+                || (affects_all_host_links && self.targets_either(host_a, host_b))
         };
         let mut pairs = Vec::new();
         for (index, host_a) in all_hosts.iter().enumerate() {
@@ -200,18 +203,18 @@ impl ActiveFault {
         let total_affected_count: u64 = link_conditions
             .links()
             .into_iter()
-            .filter(|(from, to)| self.hosts.contains(from) || self.hosts.contains(to))
+            .filter(|(from, to)| self.targets_either(from, to))
             .map(|(from, to)| {
                 let counts = link_conditions.fault_counts(&from, &to);
-                match self.fault {
-                    Fault::Weather { mishap: MessageFault::Loss, .. } => counts.lost,
-                    Fault::Weather { mishap: MessageFault::Duplication, .. } => counts.doubled,
-                    Fault::Weather { mishap: MessageFault::Reordering, .. } => counts.overtaken,
-                    Fault::Weather { mishap: MessageFault::Corruption, .. } => counts.damaged,
-                    Fault::Weather { mishap: MessageFault::Delay, .. } => counts.delayed,
-                    Fault::Weather { mishap: MessageFault::Echo, .. } => counts.echoed,
-                    Fault::Throttle { .. } => counts.queued,
-                    _ => 0,
+                // The only other message fault is a throttle.
+                let Fault::Weather { mishap, .. } = self.fault else { return counts.queued };
+                match mishap {
+                    MessageFault::Loss => counts.lost,
+                    MessageFault::Duplication => counts.doubled,
+                    MessageFault::Reordering => counts.overtaken,
+                    MessageFault::Corruption => counts.damaged,
+                    MessageFault::Delay => counts.delayed,
+                    MessageFault::Echo => counts.echoed,
                 }
             })
             .sum();

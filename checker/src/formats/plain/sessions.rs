@@ -3,11 +3,9 @@
 
 use std::io::BufRead;
 
-use hashbrown::{HashMap, HashSet};
-
 use crate::formats::transactions::INITIAL_ZERO_WARNING;
 use crate::formats::{DecompressionLimits, Format, Limits};
-use crate::hash::BuildWordHasher;
+use crate::hash::{HashMap, HashSet};
 use crate::txn::compact_sessions::{CompactSessions, Step};
 
 /// A transaction: the index of its session in order of first appearance, and the index of its first step.
@@ -20,14 +18,14 @@ struct Txn {
 struct Reader {
     /// The session IDs from the file, in order of first appearance.
     session_ids: Vec<u64>,
-    session_indices: HashMap<u64, usize, BuildWordHasher>,
+    session_indices: HashMap<u64, usize>,
     /// The session ID and transaction ID of every transaction so far.
-    seen_txns: HashSet<(u64, u64), BuildWordHasher>,
+    seen_txns: HashSet<(u64, u64)>,
     current_txn: Option<(u64, u64)>,
     txns: Vec<Txn>,
     steps: Vec<Step>,
     /// The keys to which 0 was written.
-    keys_written_zero: HashSet<i64, BuildWordHasher>,
+    keys_written_zero: HashSet<i64>,
     /// Whether any read returned 0.
     has_zero_read: bool,
 }

@@ -6,14 +6,11 @@
 //! A list of integers is delta-encoded, and a run of consecutive integers is stored as its length. A set that is read
 //! repeatedly therefore takes very little memory.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hashbrown::HashMap;
-
+use super::to_u32;
 use crate::Value;
-use crate::collect_map::CollectMap;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 
 /// An encoded value. [`NIL`] is 0.
 pub(crate) type Cell = u64;
@@ -43,7 +40,7 @@ const HEADER_LARGE_INT: u64 = 3;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CellStore {
     texts: Vec<Arc<str>>,
-    text_ids: HashMap<Arc<str>, u32, BuildWordHasher>,
+    text_ids: HashMap<Arc<str>, u32>,
     /// The buffer that holds the encoded lists, maps and large integers.
     bytes: Vec<u8>,
     /// The total length of the interned strings, in bytes.
@@ -58,21 +55,15 @@ impl CellStore {
 
     /// Interns `text` and returns its ID.
     pub(crate) fn intern_text(&mut self, text: &str) -> u32 {
-        if let Some(text_id) = self.text_ids.get(text) {
-            return *text_id;
-        }
-        self.insert_text(text.into())
+        self.lookup_text(text).unwrap_or_else(|| self.insert_text(text.into()))
     }
 
     fn intern_shared(&mut self, text: &Arc<str>) -> u32 {
-        if let Some(text_id) = self.text_ids.get(text) {
-            return *text_id;
-        }
-        self.insert_text(Arc::clone(text))
+        self.lookup_text(text).unwrap_or_else(|| self.insert_text(Arc::clone(text)))
     }
 
     fn insert_text(&mut self, text: Arc<str>) -> u32 {
-        let text_id = u32::try_from(self.texts.len()).expect("fewer than 2^32 strings fit in memory");
+        let text_id = to_u32(self.texts.len());
         self.text_bytes += text.len();
         self.texts.push(Arc::clone(&text));
         self.text_ids.insert(text, text_id);
@@ -182,8 +173,7 @@ impl CellStore {
             // Write a large integer inline. Encoding it as a cell would put its bytes before the cell itself.
             Value::Int(n) if zigzag(*n) >> (64 - TAG_BITS) != 0 => {
                 write_varint(&mut self.bytes, TAG_OFFSET);
-                write_varint(&mut self.bytes, HEADER_LARGE_INT);
-                self.bytes.extend_from_slice(&n.to_le_bytes());
+                self.encode_int(*n);
             }
             item => {
                 let cell = self.encode(item);
@@ -253,16 +243,9 @@ impl CellStore {
         let header = read_varint(&self.bytes, offset);
         let count = to_usize(header >> 2);
         match header & 3 {
-            HEADER_INTS => {
-                let mut decoder = IntListDecoder { bytes: &self.bytes, offset, previous_int: -1, run_remaining: 0 };
-                Value::List((0..count).map(|_| Value::Int(decoder.next())).collect())
-            }
+            HEADER_INTS => self.read_ints(offset, count),
             HEADER_LIST => Value::List((0..count).map(|_| self.read_item(offset)).collect()),
-            HEADER_MAP => {
-                let entries: BTreeMap<Value, Value> =
-                    (0..count).map(|_| (self.read_item(offset), self.read_item(offset))).collect_map();
-                Value::Map(Arc::new(entries))
-            }
+            HEADER_MAP => Value::map((0..count).map(|_| (self.read_item(offset), self.read_item(offset)))),
             _ => {
                 let end = *offset + size_of::<i64>();
                 let bytes = self.bytes[*offset..end].try_into().expect("eight bytes were stored");
@@ -270,6 +253,24 @@ impl CellStore {
                 Value::Int(i64::from_le_bytes(bytes))
             }
         }
+    }
+
+    /// Decodes a list of `count` integers that [`CellStore::write_ints`] wrote.
+    fn read_ints(&self, offset: &mut usize, count: usize) -> Value {
+        let (mut previous_int, mut run_remaining) = (-1_i64, 0_u64);
+        let read_int = |_| {
+            let mut delta = 0;
+            if run_remaining == 0 {
+                delta = read_varint(&self.bytes, offset);
+                if delta == 0 {
+                    run_remaining = read_varint(&self.bytes, offset);
+                }
+            }
+            run_remaining = run_remaining.saturating_sub(1);
+            previous_int = previous_int.wrapping_add(1).wrapping_add(unzigzag(delta));
+            Value::Int(previous_int)
+        };
+        Value::List((0..count).map(read_int).collect())
     }
 
     fn read_item(&self, offset: &mut usize) -> Value {
@@ -286,29 +287,6 @@ fn payload(cell: Cell) -> usize {
 
 fn to_usize(n: u64) -> usize {
     usize::try_from(n).expect("the length came from a value in memory")
-}
-
-/// A decoder for the integer lists that [`CellStore::write_ints`] writes.
-struct IntListDecoder<'b, 'a> {
-    bytes: &'b [u8],
-    offset: &'a mut usize,
-    previous_int: i64,
-    run_remaining: u64,
-}
-
-impl IntListDecoder<'_, '_> {
-    fn next(&mut self) -> i64 {
-        let mut delta = 0;
-        if self.run_remaining == 0 {
-            delta = read_varint(self.bytes, self.offset);
-            if delta == 0 {
-                self.run_remaining = read_varint(self.bytes, self.offset);
-            }
-        }
-        self.run_remaining = self.run_remaining.saturating_sub(1);
-        self.previous_int = self.previous_int.wrapping_add(1).wrapping_add(unzigzag(delta));
-        self.previous_int
-    }
 }
 
 /// Applies zigzag encoding, which maps signed integers near 0 to small unsigned integers.

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use hashbrown::HashSet;
-
 use super::{Cell, CompactHistory};
 use crate::Kind;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashSet;
 use crate::history::{Events, NO_POSITION, OpenOperations};
 
 /// The size of a history, counting only client events.
@@ -24,7 +22,7 @@ impl CompactHistory {
     /// Counts the client operations, processes and keys.
     pub fn size(&self) -> HistorySize {
         let (mut operation_count, mut process_count, mut seen_processes) = (0, 0, OpenOperations::default());
-        let (mut key_cells, mut keys) = (HashSet::<Cell, BuildWordHasher>::default(), BTreeSet::new());
+        let (mut key_cells, mut keys) = (HashSet::<Cell>::default(), BTreeSet::new());
         for position in 0..self.len() {
             let Some((process, kind)) = self.process_and_kind(position) else { continue };
             operation_count += u64::from(kind == Kind::Invoke);

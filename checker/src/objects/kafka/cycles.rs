@@ -48,13 +48,7 @@ fn cycle_evidence(traffic: &ParsedHistory<'_>, cycle: &[Dependency]) -> Evidence
         format!("#{before} sent {}, which #{after} polled", description.unwrap_or_default())
     };
     let operations: Vec<u64> = cycle.iter().map(|step| index_of(step.from)).collect();
-    Evidence {
-        summary: format!(
-            "each of these operations must precede the next, which is a cycle: {}",
-            format_cycle(&operations)
-        ),
-        operations,
-        steps: cycle.iter().map(describe_edge).collect(),
-        ..Evidence::default()
-    }
+    let summary =
+        format!("each of these operations must precede the next, which is a cycle: {}", format_cycle(&operations));
+    Evidence { summary, operations, steps: cycle.iter().map(describe_edge).collect(), ..Evidence::default() }
 }

@@ -1,10 +1,11 @@
 //! Checks the delivery of each message: whether it was polled without taking effect, appears at two offsets, or was
 //! lost.
 
+use std::collections::BTreeSet;
+
 use crate::{Evidence, Kind};
 
 use super::Findings;
-use super::final_polls::FinalPolls;
 use super::offsets::{LogEntry, OffsetIndex, describe_entry, message_ids};
 use super::traffic::ParsedHistory;
 
@@ -81,7 +82,7 @@ pub(super) fn check_offsets(traffic: &ParsedHistory<'_>, offsets: &OffsetIndex, 
 pub(super) fn check_missing_messages(
     traffic: &ParsedHistory<'_>,
     offsets: &OffsetIndex,
-    final_polls: &FinalPolls,
+    exhausted_logs: Option<&BTreeSet<u32>>,
     findings: &mut Findings,
 ) {
     let highest_polled = highest_polled_entries(traffic, offsets);
@@ -97,16 +98,13 @@ pub(super) fn check_missing_messages(
         let later_polled_entry = highest_polled[message_info.key as usize].filter(|later_entry| {
             offsets.first_and_last(message).is_some_and(|(_, last)| last.offset <= later_entry.offset)
         });
-        match later_polled_entry {
-            Some(later_entry) => {
-                findings.add("lost-write", traffic.log_key(message), || {
-                    lost_write_evidence(traffic, offsets, message, sender, later_entry)
-                });
-            }
-            None if traffic.txns[sender as usize].outcome == Kind::Ok && final_polls.exhausted(message_info.key) => {
-                findings.add("unseen", traffic.log_key(message), || unseen_evidence(traffic, message, sender));
-            }
-            None => {}
+        let log = traffic.log_key(message);
+        if let Some(later_entry) = later_polled_entry {
+            findings.add("lost-write", log, || lost_write_evidence(traffic, offsets, message, sender, later_entry));
+        } else if traffic.txns[sender as usize].outcome == Kind::Ok
+            && exhausted_logs.is_none_or(|keys| keys.contains(&message_info.key))
+        {
+            findings.add("unseen", log, || unseen_evidence(traffic, message, sender));
         }
     }
 }
@@ -135,7 +133,8 @@ fn lost_write_evidence(
 ) -> Evidence {
     let (log, value, sent_by) =
         (traffic.log_key(message), traffic.message_value(message), traffic.history_index(sender));
-    let mut operations = vec![sent_by, traffic.history_index(later_entry.reported_by)];
+    let later_poll = traffic.history_index(later_entry.reported_by);
+    let mut operations = vec![sent_by, later_poll];
     let mut steps = Vec::new();
     let txn = &traffic.txns[sender as usize];
     if let Some((_, entry)) = offsets.first_and_last(message) {
@@ -152,15 +151,10 @@ fn lost_write_evidence(
     }
     steps.push(describe_entry(traffic, later_entry));
     steps.push(format!("no successful poll returned {value}"));
-    Evidence {
-        summary: format!(
-            "#{sent_by} sent {value} to {log}, but no poll returned it, although #{} polled a later message",
-            traffic.history_index(later_entry.reported_by)
-        ),
-        operations,
-        steps,
-        ..Evidence::default()
-    }
+    let summary = format!(
+        "#{sent_by} sent {value} to {log}, but no poll returned it, although #{later_poll} polled a later message"
+    );
+    Evidence { summary, operations, steps, ..Evidence::default() }
 }
 
 fn unseen_evidence(traffic: &ParsedHistory<'_>, message: u32, sender: u32) -> Evidence {

@@ -4,8 +4,9 @@
 //! known message lies between them.
 
 use crate::Kind;
+use crate::history::compact::to_u32;
 
-use super::traffic::{MessageRef, ParsedHistory, Txn, next_id};
+use super::traffic::{MessageRef, ParsedHistory, Txn};
 
 /// A message at an offset, and the transaction that reported it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,10 +24,6 @@ pub(super) struct LogEntry {
 pub(super) struct OffsetIndex {
     /// The entries, sorted by key and offset.
     pub(super) entries: Vec<LogEntry>,
-    /// The rank of each entry's offset among the occupied offsets. Adjacent messages have consecutive ranks.
-    entry_ranks: Vec<usize>,
-    /// For each rank, the index of its first entry.
-    first_entry_by_rank: Vec<usize>,
     /// For each message, the indices of its first and last entries.
     entries_by_message: Vec<Option<(usize, usize)>>,
     /// For each log, whether its order is ambiguous: a message has two offsets or was sent twice, or an offset holds
@@ -52,33 +49,25 @@ impl OffsetIndex {
         for (reported_by, txn) in (0..).zip(&traffic.txns) {
             let sends: &[MessageRef] = if txn.is_committed { &txn.sends } else { &[] };
             entries.extend(sends.iter().chain(&txn.polls).filter_map(|&MessageRef { message, offset }| {
-                Some(LogEntry { key: traffic.messages[message as usize].key, offset: offset?, message, reported_by })
+                Some(LogEntry { key: traffic.key_id(message), offset: offset?, message, reported_by })
             }));
         }
         entries.sort_unstable();
         entries.dedup_by_key(|entry| (entry.key, entry.offset, entry.message));
-        OffsetIndex::from_sorted_entries(entries, traffic)
-    }
 
-    fn from_sorted_entries(entries: Vec<LogEntry>, traffic: &ParsedHistory<'_>) -> OffsetIndex {
         let mut is_log_ambiguous = vec![false; traffic.keys.len()];
         for message in traffic.messages.iter().filter(|message| message.senders.len() > 1) {
             is_log_ambiguous[message.key as usize] = true;
         }
-        let (mut entry_ranks, mut first_entry_by_rank) = (Vec::with_capacity(entries.len()), Vec::new());
         let mut entries_by_message: Vec<Option<(usize, usize)>> = vec![None; traffic.messages.len()];
         for (index, entry) in entries.iter().enumerate() {
             let is_same_offset =
                 index > 0 && (entries[index - 1].key, entries[index - 1].offset) == (entry.key, entry.offset);
-            if !is_same_offset {
-                first_entry_by_rank.push(index);
-            }
-            entry_ranks.push(first_entry_by_rank.len() - 1);
             let span = &mut entries_by_message[entry.message as usize];
             is_log_ambiguous[entry.key as usize] |= is_same_offset || span.is_some();
             *span = Some((span.map_or(index, |(first, _)| first), index));
         }
-        OffsetIndex { entries, entry_ranks, first_entry_by_rank, entries_by_message, is_log_ambiguous }
+        OffsetIndex { entries, entries_by_message, is_log_ambiguous }
     }
 
     /// Returns the first and last entries of a message, or `None` if its offset is unknown.
@@ -97,12 +86,11 @@ impl OffsetIndex {
         if self.is_log_ambiguous[self.entries[before_entry].key as usize] {
             return RelativePosition::Next;
         }
-        match self.entry_ranks[after_entry].checked_sub(self.entry_ranks[before_entry]) {
+        // In an unambiguous log, each offset has one entry.
+        match after_entry.checked_sub(before_entry) {
             None | Some(0) => RelativePosition::Backward,
             Some(1) => RelativePosition::Next,
-            Some(_) => {
-                RelativePosition::Skips(self.entries[self.first_entry_by_rank[self.entry_ranks[before_entry] + 1]])
-            }
+            Some(_) => RelativePosition::Skips(self.entries[before_entry + 1]),
         }
     }
 }
@@ -119,5 +107,5 @@ pub(super) fn describe_entry(traffic: &ParsedHistory<'_>, entry: LogEntry) -> St
 
 /// Returns the IDs of all messages.
 pub(super) fn message_ids(traffic: &ParsedHistory<'_>) -> std::ops::Range<u32> {
-    0..next_id(traffic.messages.len())
+    0..to_u32(traffic.messages.len())
 }

@@ -16,11 +16,7 @@ use super::traffic::{MessageRef, ParsedHistory, Txn};
 type LastMessages = BTreeMap<u32, (u32, u32)>;
 
 /// Two consecutive messages, each as `(message, transaction)`.
-#[derive(Clone, Copy)]
-struct MessagePair {
-    before: (u32, u32),
-    after: (u32, u32),
-}
+type MessagePair = [(u32, u32); 2];
 
 /// The anomaly names for skipping messages and for moving backward. `skip` is `None` if skipping is legal.
 struct AnomalyNames {
@@ -40,16 +36,10 @@ pub(super) fn check_within_operations(traffic: &ParsedHistory<'_>, offsets: &Off
         for (message_refs, names) in [(&txn.polls, WITHIN_POLLS), (&txn.sends, WITHIN_SENDS)] {
             let mut last_messages = LastMessages::new();
             for message in message_refs.iter().map(|message_ref| message_ref.message) {
-                let key = traffic.messages[message as usize].key;
+                let key = traffic.key_id(message);
                 let previous = last_messages.insert(key, (message, txn_id));
                 if let Some(previous) = previous.filter(|_| !txn.rebalanced_keys.contains(&key)) {
-                    check_pair(
-                        traffic,
-                        offsets,
-                        &names,
-                        MessagePair { before: previous, after: (message, txn_id) },
-                        findings,
-                    );
+                    check_pair(traffic, offsets, &names, [previous, (message, txn_id)], findings);
                 }
             }
         }
@@ -81,13 +71,7 @@ pub(super) fn check_between_operations(
         let mut check_continuity = |last_messages: &LastMessages, message_refs: &[MessageRef], names: &AnomalyNames| {
             for (key, message) in first_message_per_log(traffic, message_refs) {
                 if let Some(before) = last_messages.get(&key) {
-                    check_pair(
-                        traffic,
-                        offsets,
-                        names,
-                        MessagePair { before: *before, after: (message, txn_id) },
-                        findings,
-                    );
+                    check_pair(traffic, offsets, names, [*before, (message, txn_id)], findings);
                 }
             }
         };
@@ -103,7 +87,7 @@ pub(super) fn check_between_operations(
 
 impl ProcessPosition {
     fn advance(&mut self, traffic: &ParsedHistory<'_>, txn: &Txn, txn_id: u32) {
-        let key = |message_ref: &MessageRef| traffic.messages[message_ref.message as usize].key;
+        let key = |message_ref: &MessageRef| traffic.key_id(message_ref.message);
         if txn.outcome == Kind::Ok {
             self.last_polled.extend(txn.polls.iter().map(|polled| (key(polled), (polled.message, txn_id))));
         }
@@ -117,7 +101,7 @@ impl ProcessPosition {
 fn first_message_per_log(traffic: &ParsedHistory<'_>, message_refs: &[MessageRef]) -> BTreeMap<u32, u32> {
     let mut first_messages = BTreeMap::new();
     for message_ref in message_refs {
-        first_messages.entry(traffic.messages[message_ref.message as usize].key).or_insert(message_ref.message);
+        first_messages.entry(traffic.key_id(message_ref.message)).or_insert(message_ref.message);
     }
     first_messages
 }
@@ -129,8 +113,9 @@ fn check_pair(
     pair: MessagePair,
     findings: &mut Findings,
 ) {
-    let log = traffic.log_key(pair.after.0);
-    match (offsets.relative_position(pair.before.0, pair.after.0), names.skip) {
+    let [before, after] = pair.map(|(message, _)| message);
+    let log = traffic.log_key(after);
+    match (offsets.relative_position(before, after), names.skip) {
         (RelativePosition::Backward, _) => {
             findings.add(names.backward, log, || order_evidence(traffic, offsets, pair, None));
         }
@@ -149,7 +134,7 @@ fn order_evidence(
     pair: MessagePair,
     skipped: Option<LogEntry>,
 ) -> Evidence {
-    let ((first_message, first_txn), (second_message, second_txn)) = (pair.before, pair.after);
+    let [(first_message, first_txn), (second_message, second_txn)] = pair;
     let index_of = |txn: u32| traffic.history_index(txn);
     let (log, first_value, second_value) =
         (traffic.log_key(second_message), traffic.message_value(first_message), traffic.message_value(second_message));

@@ -7,8 +7,8 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::Operation;
-use crate::{History, Kind, Value};
+use crate::history::compact::to_u32;
+use crate::{History, Kind, Operation, Value};
 
 /// The names of the operations whose value is a list of micro-operations.
 const TXN_OPERATION_NAMES: [&str; 3] = ["send", "poll", "txn"];
@@ -66,19 +66,10 @@ pub(super) struct ParsedHistory<'h> {
     pub(super) txns: Vec<Txn>,
     pub(super) messages: Vec<Message<'h>>,
     pub(super) keys: Vec<Value>,
-    id_tables: IdTables<'h>,
-}
-
-/// Maps each key and message to its ID.
-#[derive(Debug, Default)]
-struct IdTables<'h> {
-    keys: BTreeMap<Value, u32>,
-    messages: BTreeMap<(u32, &'h Value), u32>,
-}
-
-/// Converts a collection's length to the ID of its next element.
-pub(super) fn next_id(count: usize) -> u32 {
-    u32::try_from(count).expect("a history in memory has fewer than 2^32 messages")
+    /// The ID of each key.
+    key_ids: BTreeMap<Value, u32>,
+    /// The ID of each message, by key and value.
+    message_ids: BTreeMap<(u32, &'h Value), u32>,
 }
 
 impl<'h> ParsedHistory<'h> {
@@ -100,7 +91,7 @@ impl<'h> ParsedHistory<'h> {
         let outcome = operation.completion.map_or(Kind::Info, |event| event.kind);
         // An unacknowledged operation may complete without a value, not even an echo of the request.
         let response = operation.completion.map(|event| &event.value).filter(|value| value.as_list().is_some());
-        let value = response.unwrap_or(&operation.invocation.value);
+        let value = response.unwrap_or(operation.argument());
         let mut txn = Txn {
             index: operation.index(),
             process: operation.process(),
@@ -156,7 +147,7 @@ impl<'h> ParsedHistory<'h> {
 
     /// Records `txn`, which is about to be added, as a sender or poller of each of its messages.
     fn link_messages(&mut self, txn: &Txn) {
-        let txn_id = next_id(self.txns.len());
+        let txn_id = to_u32(self.txns.len());
         for sent in &txn.sends {
             self.messages[sent.message as usize].senders.push(txn_id);
         }
@@ -175,18 +166,18 @@ impl<'h> ParsedHistory<'h> {
         let integer = key.as_text().and_then(|text| Some((text, text.parse::<i64>().ok()?)));
         let integer = integer.filter(|(text, integer)| integer.to_string() == *text);
         let key = integer.map_or(Cow::Borrowed(key), |(_, integer)| Cow::Owned(Value::Int(integer)));
-        if let Some(id) = self.id_tables.keys.get(&*key) {
+        if let Some(id) = self.key_ids.get(&*key) {
             return *id;
         }
-        let new_id = next_id(self.keys.len());
+        let new_id = to_u32(self.keys.len());
         self.keys.push(key.clone().into_owned());
-        self.id_tables.keys.insert(key.into_owned(), new_id);
+        self.key_ids.insert(key.into_owned(), new_id);
         new_id
     }
 
     fn intern_message(&mut self, key: u32, value: &'h Value) -> u32 {
-        let new_id = next_id(self.messages.len());
-        let id = *self.id_tables.messages.entry((key, value)).or_insert(new_id);
+        let new_id = to_u32(self.messages.len());
+        let id = *self.message_ids.entry((key, value)).or_insert(new_id);
         if id == new_id {
             self.messages.push(Message { key, value, senders: Vec::new(), first_ok_poll: None, first_poll: None });
         }
@@ -203,9 +194,14 @@ impl<'h> ParsedHistory<'h> {
         self.txns[txn as usize].index
     }
 
+    /// Returns the ID of the log that `message` belongs to.
+    pub(super) fn key_id(&self, message: u32) -> u32 {
+        self.messages[message as usize].key
+    }
+
     /// Returns the key of the log that contains a message.
     pub(super) fn log_key(&self, message: u32) -> &Value {
-        &self.keys[self.messages[message as usize].key as usize]
+        &self.keys[self.key_id(message) as usize]
     }
 
     /// Returns the value of a message.

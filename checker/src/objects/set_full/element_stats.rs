@@ -3,10 +3,8 @@
 //! A *position* is the index of an event in the history. A *rank* is the index of a read among the set's successful
 //! reads, in invocation order.
 
-use hashbrown::HashMap;
-
 use crate::Value;
-use crate::hash::BuildWordHasher;
+use crate::hash::HashMap;
 use crate::history::{NO_POSITION, Span};
 
 /// Marks an absent position or rank.
@@ -98,7 +96,7 @@ pub(super) struct SetState {
     pub(super) reads: Vec<Span>,
     /// The IDs of small non-negative integer elements, indexed by value. All other elements are in `sparse_ids`.
     dense_ids: Vec<u32>,
-    sparse_ids: HashMap<Value, u32, BuildWordHasher>,
+    sparse_ids: HashMap<Value, u32>,
 }
 
 impl SetState {

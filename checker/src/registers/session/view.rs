@@ -7,7 +7,7 @@ use super::Guarantee;
 use super::order::{Edge, EdgeReason, shortest_cycle};
 use crate::limits::Budget;
 use crate::registers::access::Access;
-use crate::{Cause, Value};
+use crate::{Cause, Value, Verdict};
 
 /// A write that must be visible to all later reads of a process. The fields are indices into the list of all accesses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,8 +31,7 @@ impl Violation {
     /// Returns the indices of the accesses that are involved in the violation.
     pub(super) fn operations(&self) -> Vec<usize> {
         let involved_accesses = |read: usize, requirement: &RequiredWrite| {
-            let indices = [Some(read), Some(requirement.write), Some(requirement.caused_by), requirement.implied_by];
-            indices.into_iter().flatten().collect::<Vec<_>>()
+            [read, requirement.write, requirement.caused_by].into_iter().chain(requirement.implied_by).collect()
         };
         match self {
             Violation::ReadInitialValue { read, requirement } => involved_accesses(*read, requirement),
@@ -48,26 +47,16 @@ impl Violation {
     }
 }
 
-/// The result of checking a guarantee for all processes.
-pub(super) enum CheckResult {
-    Satisfied {
-        /// Whether at least one read was required to see a write. If not, the result is vacuous.
-        any_read_constrained: bool,
-    },
-    Violated(Violation),
-    Unknown(Cause),
-}
-
-/// Returns the resource limit that has been exceeded, if any. `total_pairs` is the total number of version pairs
+/// Returns an error if a resource limit has been exceeded. `total_pairs` is the total number of version pairs
 /// compared so far, and `process_pairs` is the current process's share of them.
-fn exceeded_limit(budget: &Budget, total_pairs: usize, process_pairs: usize) -> Option<Cause> {
-    let max_states = budget.limits.states;
-    let state_limit_exceeded = (total_pairs as u64 > max_states).then_some(Cause::States(max_states));
+fn check_limits(budget: &Budget, total_pairs: usize, process_pairs: usize) -> Result<(), Cause> {
+    if total_pairs as u64 > budget.limits.states {
+        return Err(Cause::States(budget.limits.states));
+    }
     // Each pair becomes an edge. The factor of 4 covers the vector's growth by doubling, and the copy made for the
     // cycle search.
-    state_limit_exceeded
-        .or_else(|| budget.memory_limit_cause(4 * process_pairs * size_of::<Edge>()))
-        .or_else(|| budget.time_limit_cause())
+    budget.check_memory(4 * process_pairs * size_of::<Edge>())?;
+    budget.check_deadline()
 }
 
 /// A register history grouped by process.
@@ -99,7 +88,7 @@ struct ProcessView<'h> {
 impl<'a, 'h> Sessions<'a, 'h> {
     pub(super) fn new(
         accesses: &'a [Access<'h>],
-        sources: &'a [Option<usize>],
+        source_writes: &'a [Option<usize>],
         guarantee: Guarantee,
     ) -> Sessions<'a, 'h> {
         let mut processes: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
@@ -111,7 +100,7 @@ impl<'a, 'h> Sessions<'a, 'h> {
         }
         let mut sessions = Sessions {
             accesses,
-            source_writes: sources,
+            source_writes,
             guarantee,
             accesses_by_process: processes,
             position_in_process,
@@ -162,20 +151,17 @@ impl<'a, 'h> Sessions<'a, 'h> {
     }
 
     /// Checks each process in turn. Stops at the first violation, or when a resource limit is exceeded.
-    pub(super) fn check(&self, budget: &Budget) -> CheckResult {
+    pub(super) fn check(&self, budget: &Budget) -> Result<Verdict, Violation> {
         if let Some(edges) = self.shared_edges.values().find_map(|edges| shortest_cycle(edges)) {
-            return CheckResult::Violated(Violation::Cycle(edges));
+            return Err(Violation::Cycle(edges));
         }
         let mut pair_count = 0;
         for session in self.accesses_by_process.values() {
             let (mut view, pairs_at_start) = (ProcessView::default(), pair_count);
             for &index in session {
-                match self.apply_access(&mut view, index) {
-                    Ok(new_pairs) => pair_count += new_pairs,
-                    Err(violation) => return CheckResult::Violated(violation),
-                }
-                if let Some(cause) = exceeded_limit(budget, pair_count, pair_count - pairs_at_start) {
-                    return CheckResult::Unknown(cause);
+                pair_count += self.apply_access(&mut view, index)?;
+                if let Err(cause) = check_limits(budget, pair_count, pair_count - pairs_at_start) {
+                    return Ok(cause.into());
                 }
             }
             let found_cycle = view.edges.iter().find_map(|(key, edges)| {
@@ -183,10 +169,10 @@ impl<'a, 'h> Sessions<'a, 'h> {
                 shortest_cycle(&[shared_edges, edges].concat())
             });
             if let Some(edges) = found_cycle {
-                return CheckResult::Violated(Violation::Cycle(edges));
+                return Err(Violation::Cycle(edges));
             }
         }
-        CheckResult::Satisfied { any_read_constrained: pair_count > 0 }
+        Ok(Verdict::vacuous_if(pair_count == 0, "no read was constrained by this guarantee"))
     }
 
     /// Advances `view` past the access at `index`, and returns the number of version pairs that were compared.
