@@ -53,21 +53,20 @@ pub fn parse_hash(commit: &str) -> Option<&str> {
 
 /// Returns the hash and subject of the most recent commits after `commit`, newest first.
 pub fn log_since(commit: &str) -> Vec<String> {
-    parse_hash(commit).map(|commit| log(&format!("{commit}..HEAD"))).unwrap_or_default()
+    log(commit, "HEAD").unwrap_or_default()
 }
 
 /// Like [`log_since`], but ends at the commit `last`.
 #[doc(hidden)]
 pub fn log_between(commit: &str, last: &str) -> Vec<String> {
-    let hashes = parse_hash(commit).zip(parse_hash(last));
-    hashes.map(|(commit, last)| log(&format!("{commit}..{last}"))).unwrap_or_default()
+    parse_hash(last).and_then(|last| log(commit, last)).unwrap_or_default()
 }
 
-fn log(range: &str) -> Vec<String> {
-    let mut git = Command::new("git");
-    git.args(["log", "--format=%h %s", MAX_COUNT_ARG, range]);
-    let text = stdout_of(&mut git).map(|output| String::from_utf8_lossy(&output).into_owned()).unwrap_or_default();
-    text.lines().map(|line| line.chars().filter(|c| !c.is_control()).take(200).collect()).collect()
+fn log(commit: &str, last: &str) -> Option<Vec<String>> {
+    let range = format!("{}..{last}", parse_hash(commit)?);
+    let output = stdout_of(Command::new("git").args(["log", "--format=%h %s", MAX_COUNT_ARG, &range]))?;
+    let text = String::from_utf8_lossy(&output);
+    Some(text.lines().map(|line| line.chars().filter(|c| !c.is_control()).take(200).collect()).collect())
 }
 
 /// Runs `git`, and returns its output if it succeeds.

@@ -51,6 +51,11 @@ impl Hooks {
         cache.entry(name).or_insert_with(|| Box::leak(Box::new(Hooks::collect(name))))
     }
 
+    /// Returns whether the parameter `name` is a threshold.
+    pub(crate) fn has_threshold(&self, name: &str) -> bool {
+        self.thresholds.iter().any(|threshold| threshold.parameter.name == name)
+    }
+
     fn collect(name: &str) -> Hooks {
         let owner = FlawedVariant::find(name).map_or(name, |variant| variant.correct_system);
         let is_example = Catalog::linked().systems.iter().any(|system| system.name == owner);

@@ -98,45 +98,50 @@ impl Model {
 
 /// Returns the word that selects a model.
 pub fn word(level: Level) -> &'static str {
-    match level {
-        Level::Linearizable => "linearizable",
-        Level::Sequential => "sequential",
-        Level::Timeline => "timeline",
-        Level::Causal => "causal",
-        Level::Serializable => "serializable",
-        Level::Eventual => "eventual",
-        Level::Fifo => "FIFO",
-    }
+    texts(level).0
 }
 
 /// Returns the name of a consistency model as a noun.
 pub fn name(level: Level) -> &'static str {
-    match level {
-        Level::Linearizable => "linearizability",
-        Level::Sequential => "sequential consistency",
-        Level::Timeline => "timeline consistency",
-        Level::Causal => "causal consistency",
-        Level::Serializable => "serializability",
-        Level::Eventual => "eventual consistency",
-        Level::Fifo => "FIFO order",
-    }
+    texts(level).1
 }
 
 /// Defines a consistency model in one sentence, without the final period.
 pub fn definition(level: Level) -> &'static str {
+    texts(level).2
+}
+
+/// Returns the word, the name and the definition of a consistency model.
+fn texts(level: Level) -> (&'static str, &'static str, &'static str) {
     match level {
-        Level::Linearizable => {
+        Level::Linearizable => (
+            "linearizable",
+            "linearizability",
             "Operations behave as if they ran one at a time on a single copy of the data, and each sees every write \
-             that completed before it started"
+             that completed before it started",
+        ),
+        Level::Sequential => (
+            "sequential",
+            "sequential consistency",
+            "All clients see the operations in the same order, but possibly with a delay",
+        ),
+        Level::Timeline => (
+            "timeline",
+            "timeline consistency",
+            "The writes to a key take effect in one order, and reads may be stale only until the cluster settles",
+        ),
+        Level::Causal => {
+            ("causal", "causal consistency", "A client that sees a write also sees every write that it depends on")
         }
-        Level::Sequential => "All clients see the operations in the same order, but possibly with a delay",
-        Level::Timeline => {
-            "The writes to a key take effect in one order, and reads may be stale only until the cluster settles"
+        Level::Serializable => ("serializable", "serializability", "Transactions behave as if they ran one at a time"),
+        Level::Eventual => (
+            "eventual",
+            "eventual consistency",
+            "After writes and faults stop, all nodes converge on a state that the writes explain",
+        ),
+        Level::Fifo => {
+            ("FIFO", "FIFO order", "Messages from one node to another may be lost, but they never arrive out of order")
         }
-        Level::Causal => "A client that sees a write also sees every write that it depends on",
-        Level::Serializable => "Transactions behave as if they ran one at a time",
-        Level::Eventual => "After writes and faults stop, all nodes converge on a state that the writes explain",
-        Level::Fifo => "Messages from one node to another may be lost, but they never arrive out of order",
     }
 }
 

@@ -11,7 +11,7 @@ use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::Workload;
 
 pub use crate::builtin::{NEMESES, WORKLOADS};
-use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
+use crate::builtin::{NEMESIS_ENTRIES, Role};
 use crate::config::built_in::BuiltInServer;
 use crate::config::{ProgramCluster, drills, plugin};
 use crate::deployment::{Deployment, NodeKind};
@@ -63,6 +63,12 @@ struct Tables {
     nemeses: Vec<&'static Nemesis>,
     cluster: Option<ProgramCluster>,
     builtin_servers: &'static [BuiltInServer],
+}
+
+impl Tables {
+    fn all_systems(&self) -> impl Iterator<Item = &'static System> {
+        self.systems.iter().chain(&self.buggy_variants).chain(&self.unlisted_systems).copied()
+    }
 }
 
 impl Registry {
@@ -169,13 +175,7 @@ impl Registry {
     fn modify(mut self, change: impl FnOnce(&mut Tables)) -> Registry {
         let tables = Arc::make_mut(&mut self.0);
         change(tables);
-        let systems = tables
-            .systems
-            .iter()
-            .chain(&tables.buggy_variants)
-            .chain(&tables.unlisted_systems)
-            .map(|system| system.name);
-        assert_distinct("system", systems);
+        assert_distinct("system", tables.all_systems().map(|system| system.name));
         assert_distinct("workload", tables.workloads.iter().map(|workload| workload.name));
         assert_distinct("nemesis", tables.nemeses.iter().map(|nemesis| nemesis.name));
         self
@@ -231,18 +231,18 @@ impl Registry {
 
     /// Returns the nemeses that a swarm can select, including user-defined nemeses.
     pub(crate) fn swarm_nemeses(&self) -> Vec<&'static Nemesis> {
-        self.nemeses_except(|entry| !entry.in_swarms)
+        self.nemeses_except(&[Role::Standalone])
     }
 
     /// Returns the nemeses that have a row in the comparison of systems, including user-defined nemeses.
     #[doc(hidden)]
     pub fn comparison_nemeses(&self) -> Vec<&'static Nemesis> {
-        self.nemeses_except(|entry| !entry.in_comparison)
+        self.nemeses_except(&[Role::Variant, Role::Standalone])
     }
 
-    fn nemeses_except(&self, should_exclude: fn(&NemesisEntry) -> bool) -> Vec<&'static Nemesis> {
+    fn nemeses_except(&self, roles: &[Role]) -> Vec<&'static Nemesis> {
         let is_excluded = |nemesis: &&&Nemesis| {
-            NEMESIS_ENTRIES.iter().any(|entry| entry.nemesis.name == nemesis.name && should_exclude(entry))
+            NEMESIS_ENTRIES.iter().any(|(role, builtin)| builtin.name == nemesis.name && roles.contains(role))
         };
         self.0.nemeses.iter().filter(|nemesis| !is_excluded(nemesis)).copied().collect()
     }
@@ -303,8 +303,7 @@ impl Registry {
     }
 
     fn find_system(&self, name: &str) -> Option<&'static System> {
-        let mut all_systems = self.0.systems.iter().chain(&self.0.buggy_variants).chain(&self.0.unlisted_systems);
-        all_systems.find(|system| system.name == name).copied()
+        self.0.all_systems().find(|system| system.name == name)
     }
 
     fn registered_system(&self, name: &str) -> Result<&'static System, UnknownNameError> {
@@ -365,7 +364,11 @@ impl Registry {
 
     /// Returns the first workload that `system` supports.
     pub fn first_supported_workload(&self, system: &System) -> Option<&'static Workload> {
-        self.0.workloads.iter().copied().find(|workload| missing_capabilities(workload, system).is_empty())
+        self.supported_workloads(system).next()
+    }
+
+    pub(crate) fn supported_workloads(&self, system: &System) -> impl Iterator<Item = &'static Workload> {
+        self.0.workloads.iter().copied().filter(|workload| missing_capabilities(workload, system).is_empty())
     }
 
     /// Checks that `system` provides every capability that `workload` needs.
@@ -374,12 +377,10 @@ impl Registry {
         if unmet_needs.is_empty() {
             return Ok(());
         }
-        let supported_workloads =
-            self.0.workloads.iter().filter(|candidate| missing_capabilities(candidate, system).is_empty());
         let supporting_systems =
             self.0.systems.iter().filter(|candidate| missing_capabilities(workload, candidate).is_empty());
         let suggestions: Vec<String> = [
-            ("workload", supported_workloads.map(|workload| workload.name).collect()),
+            ("workload", self.supported_workloads(system).map(|workload| workload.name).collect()),
             ("system", supporting_systems.map(|system| system.name).collect()),
         ]
         .into_iter()

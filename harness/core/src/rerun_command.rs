@@ -30,11 +30,8 @@ impl Launcher {
 
     /// Returns the launcher for the current program.
     pub fn current() -> Launcher {
-        let executable = std::env::current_exe();
-        executable.map_or_else(
-            |_| Launcher::Program(NETSPLIT_COMMAND.to_owned()),
-            |executable| Launcher::from_executable(&executable, current_test_name()),
-        )
+        let executable = std::env::current_exe().unwrap_or_else(|_| NETSPLIT_COMMAND.into());
+        Launcher::from_executable(&executable, current_test_name())
     }
 
     /// Returns the launcher for the current `#[test]` function.
@@ -45,10 +42,9 @@ impl Launcher {
     /// Returns the launcher for the executable at `executable`. An executable in Cargo's target directory is invoked
     /// through Cargo. `test_name` is the name of the current test.
     fn from_executable(executable: &Path, test_name: String) -> Launcher {
-        let file_name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let name = executable.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let parent_dirs: Vec<String> = executable.ancestors().skip(1).map(file_name).collect();
-        let parent_dirs: Vec<&str> = parent_dirs.iter().map(String::as_str).collect();
+        let parent_dirs = executable.ancestors().skip(1).map(|dir| dir.file_name().unwrap_or_default());
+        let parent_dirs: Vec<&str> = parent_dirs.map(|name| name.to_str().unwrap_or_default()).collect();
         let cargo_command = |profile: &str| {
             let release_flag = if profile == "release" { " --release" } else { "" };
             format!("cargo run{release_flag}")

@@ -61,15 +61,8 @@ pub fn declared_parameters(design: Option<&Design>) -> Vec<Parameter> {
 
 /// Describes the valid values of a parameter.
 pub fn describe_values(parameter: &Parameter) -> String {
-    if parameter.name == REGIONS.name {
-        return "sizes that add up to N, joined by hyphens".to_owned();
-    }
-    describe_domain(parameter.domain)
-}
-
-/// Describes the values of a domain.
-pub fn describe_domain(domain: Domain) -> String {
-    match domain {
+    match parameter.domain {
+        _ if parameter.name == REGIONS.name => "sizes that add up to N, joined by hyphens".to_owned(),
         Domain::Nodes => format!("1 to {MAX_NODES}"),
         Domain::Quorum => "1 to N, majority, all, local or each".to_owned(),
         Domain::OtherReplicas => "0 to N-1, majority or all".to_owned(),
@@ -275,8 +268,7 @@ impl Variant {
 
 /// Returns whether the parameters set only the number of nodes and the thresholds of `system`.
 fn sets_only_sizes(system: &System, parameters: Parameters) -> bool {
-    let is_threshold = |name| Hooks::of(system).thresholds.iter().any(|threshold| threshold.parameter.name == name);
-    parameters.0.iter().all(|(name, _)| *name == NODES.name || is_threshold(*name))
+    parameters.0.iter().all(|(name, _)| *name == NODES.name || Hooks::of(system).has_threshold(name))
 }
 
 /// Returns `base` in a cluster of another size, for which `derived` follows from the design. Claims that do not come from

@@ -55,19 +55,13 @@ fn needs_failover(sources: &BTreeSet<Source>, scenario: &Scenario) -> bool {
         || sources.contains(&Source::RegionFailovers) && scenario.belongs_to(&Situation::RegionLoss)
 }
 
-/// A failure of the first seed that is worth repeating.
-struct Failover<'a> {
-    scenario: &'a Scenario,
-    pause: Duration,
-}
-
-impl<'a> Failover<'a> {
-    /// Only the first seed chooses the failovers, so a comparison with more seeds has all the samples of one with fewer.
-    fn of(Observation { run, figures, .. }: &'a Observation) -> Option<Failover<'a>> {
-        let Downtime::Recovered(pause) = figures.pause?.downtime else { return None };
-        let has_effect = !pause.is_zero() || figures.loss.is_some_and(|loss| loss.count > 0);
-        (run.has_first_seed && has_effect).then_some(Failover { scenario: &run.scenario, pause })
-    }
+/// Returns the scenario and the pause of a failure that is worth repeating.
+///
+/// Only the first seed chooses the failovers, so a comparison with more seeds has all the samples of one with fewer.
+fn failover(Observation { run, figures, .. }: &Observation) -> Option<(&Scenario, Duration)> {
+    let Downtime::Recovered(pause) = figures.pause?.downtime else { return None };
+    let has_effect = !pause.is_zero() || figures.loss.is_some_and(|loss| loss.count > 0);
+    (run.has_first_seed && has_effect).then_some((&run.scenario, pause))
 }
 
 impl Experiment {
@@ -101,9 +95,10 @@ impl Experiment {
         runs.retain(|run| !is_done(run, false));
         others.retain(|run| needs_failover(sources, &run.scenario) && !is_done(run, true));
 
-        let mut failovers: Vec<Failover<'_>> = profile.observations.iter().filter_map(Failover::of).collect();
-        failovers.retain(|failover| needs_failover(sources, failover.scenario));
-        let Some((pause, first)) = failovers.iter().map(|failover| failover.pause).max().zip(others.first()) else {
+        let failovers = profile.observations.iter().filter_map(failover);
+        let (scenarios, pauses): (Vec<_>, Vec<_>) =
+            failovers.filter(|(scenario, _)| needs_failover(sources, scenario)).unzip();
+        let Some((pause, first)) = pauses.into_iter().max().zip(others.first()) else {
             return Ok(runs);
         };
 
@@ -112,7 +107,7 @@ impl Experiment {
         let leader = if can_lead_anywhere && !self.compared_system.is_real() { self.find_leader(first)? } else { None };
         others.retain(|run| match &leader {
             Some(leader) => run.scenario.hosts().contains(leader),
-            None => can_lead_anywhere || failovers.iter().any(|failover| *failover.scenario == run.scenario),
+            None => can_lead_anywhere || scenarios.contains(&&run.scenario),
         });
 
         let fault_length = Some(self.length_for(pause).min(self.settings.scaled_fault_length()));

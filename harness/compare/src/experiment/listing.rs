@@ -64,11 +64,10 @@ impl Experiment {
     /// last requests before its fault.
     pub(super) fn power_losses(&self) -> impl Iterator<Item = Scenario> {
         let name = Situation::PowerLoss.name().to_owned();
-        let mut placements = self.placements(&Situation::Nemesis(name.clone()));
-        if self.settings.nemeses.contains(&name) || fallible_hosts(&self.sample).is_empty() {
-            placements.clear();
-        }
-        placements.into_iter().map(move |hosts| Scenario::Situation(Situation::Nemesis(name.clone()), hosts))
+        let is_needed = !self.settings.nemeses.contains(&name) && !fallible_hosts(&self.sample).is_empty();
+        let situation = Situation::Nemesis(name);
+        let placements = if is_needed { self.placements(&situation) } else { Vec::new() };
+        placements.into_iter().map(move |hosts| Scenario::Situation(situation.clone(), hosts))
     }
 
     /// Returns the hosts that the fault of `situation` hits in each of its runs.

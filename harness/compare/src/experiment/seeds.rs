@@ -25,20 +25,17 @@ pub(super) enum Group {
 impl Group {
     /// Returns the group's plan seed in repetition `seed`.
     pub(super) fn plan_seed(self, seed: u64) -> u64 {
-        seed * STRIDE as u64 + self.position() as u64
-    }
-
-    fn position(self) -> usize {
-        match self {
+        let position = match self {
             Group::Healthy(number) => number,
             Group::Partitions => HEALTHY_RUNS,
-            Group::Losses => Group::Partitions.position() + 1,
-            Group::Nemesis(number) => Group::Losses.position() + 1 + number,
+            Group::Losses => HEALTHY_RUNS + 1,
+            Group::Nemesis(number) => HEALTHY_RUNS + 2 + number,
             // These count down from the end, so that the number of nemeses does not move them.
             Group::PowerLoss => STRIDE - 1,
             Group::Staleness => STRIDE - 2,
             Group::OwnWrites => STRIDE - 3,
             Group::Convergence => STRIDE - 4,
-        }
+        };
+        seed * STRIDE as u64 + position as u64
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use netsplit_core::variant::Variant;
 use netsplit_nemesis::partition::{BRIDGE, MAJORITIES_RING};
-use netsplit_nemesis::{Fault, Step, Target};
+use netsplit_nemesis::{Fault, Target};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level, System};
 use netsplit_systems::shortener::redis::REDIS;
@@ -40,20 +40,20 @@ pub(super) fn apply(case: &mut Case, config: &Config) -> Result<(), BadConfig> {
     let nemeses = case.registry.parse_nemesis_list(&config.nemesis)?;
     let needs_all_hosts = nemeses.iter().any(|nemesis| [BRIDGE.name, MAJORITIES_RING.name].contains(&nemesis.name));
     if needs_all_hosts && case.system.redis.is_none() {
-        let Plan { schedule, start_ms, .. } = generate_reference(case, config, &REFERENCE_WITHOUT_REDIS)?;
-        let shift = |step: Step| Step { at_ms: step.at_ms - start_ms + reference.start_ms, ..step };
-        reference.schedule = schedule.into_iter().map(shift).collect();
+        let mut without_redis = generate_reference(case, config, &REFERENCE_WITHOUT_REDIS)?;
+        without_redis.move_main_phase(reference.start_ms);
+        reference.schedule = without_redis.schedule;
     }
 
     let variant = case.variant();
     let Case { plan, system, .. } = case;
     copy_timing(plan, &reference, &variant);
+    reference.move_main_phase(plan.start_ms);
     plan.latencies = reference.latencies;
     plan.syncs_ms = reference.syncs_ms;
     plan.swarm = reference.swarm;
     plan.schedule = reference.schedule;
     for step in &mut plan.schedule {
-        step.at_ms = step.at_ms - reference.start_ms + plan.start_ms;
         // A fault that waits for an fsync would start later, and so be shorter, on nodes that store nothing.
         step.mid_sync &= step.fault.targets().iter().any(Target::is_message_endpoint);
         step.fault = step.fault.with_targets(adapt_targets(step.fault.targets(), system, &plan.nodes[0]));
@@ -83,11 +83,7 @@ fn copy_timing(plan: &mut Plan, reference: &Plan, variant: &Variant) {
     if has_cache(variant) {
         start_ms = start_ms.min(reference.start_ms + MAX_CACHE_FILL_MS * u64::from(plan.timeout_scale()));
     }
-    for request in plan.scripts.iter_mut().flatten() {
-        request.at_ms = request.at_ms - plan.start_ms + start_ms;
-    }
-    plan.length_ms = plan.length_ms - plan.start_ms + start_ms;
-    plan.start_ms = start_ms;
+    plan.move_main_phase(start_ms);
     plan.quiet_ms = reference.quiet_ms.max(needed(plan.quiet_ms));
     plan.recovery_ms = reference.recovery_ms.max(needed(plan.recovery_ms));
     if variant.request_timeout().is_none() {
@@ -149,11 +145,7 @@ pub(super) fn shorten_setup(case: &mut Case) {
         return;
     }
     let saved_ms = if case.system.leads { second_ms } else { 2 * second_ms };
-    let plan = &mut case.plan;
-    plan.start_ms -= saved_ms;
-    plan.length_ms -= saved_ms;
-    plan.scripts.iter_mut().flatten().for_each(|request| request.at_ms -= saved_ms);
-    plan.schedule.iter_mut().for_each(|step| step.at_ms -= saved_ms);
+    case.plan.move_main_phase(case.plan.start_ms - saved_ms);
 }
 
 /// Replaces targets that the system does not have with its central host.

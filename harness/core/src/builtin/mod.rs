@@ -6,7 +6,7 @@ use netsplit_nemesis::family::Family;
 use netsplit_workloads::Workload;
 
 pub use nemeses::NEMESES;
-pub(crate) use nemeses::{NEMESIS_ENTRIES, NemesisEntry};
+pub(crate) use nemeses::{NEMESIS_ENTRIES, Role};
 
 /// The built-in workloads. A system's default workload is the first entry that the system supports.
 pub const WORKLOADS: &[Workload] = &[

@@ -2,68 +2,68 @@
 
 use netsplit_nemesis::Nemesis;
 
-/// The built-in nemeses, each with flags that specify where it is selected by default.
-pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
-    family_entry(netsplit_nemesis::NONE),
-    variant_entry(netsplit_nemesis::swarm::SWARM),
-    family_entry(netsplit_nemesis::partition::PARTITION),
-    variant_entry(netsplit_nemesis::partition::HALVES),
-    variant_entry(netsplit_nemesis::partition::ISOLATE_ONE),
-    variant_entry(netsplit_nemesis::partition::UNIFORM_SIZE),
-    variant_entry(netsplit_nemesis::partition::UNIFORM_BLOCK),
-    variant_entry(netsplit_nemesis::partition::BRIDGE),
-    variant_entry(netsplit_nemesis::partition::MAJORITIES_RING),
-    standalone_entry(netsplit_nemesis::mid_write::MID_WRITE),
-    standalone_entry(netsplit_nemesis::mid_message::MID_MESSAGE),
-    standalone_entry(netsplit_nemesis::mid_message::MID_MESSAGE_CRASH),
-    variant_entry(netsplit_nemesis::swizzle::SWIZZLE),
-    family_entry(netsplit_nemesis::one_way::ONE_WAY),
-    variant_entry(netsplit_nemesis::one_way::ONE_WAY_LINK),
-    family_entry(netsplit_nemesis::flapping::FLAPPING),
-    family_entry(netsplit_nemesis::crash::CRASH),
-    family_entry(netsplit_nemesis::crash::ROLLING_RESTART),
-    standalone_entry(netsplit_nemesis::crash::FAST_RESTART),
-    standalone_entry(netsplit_nemesis::crash::STAGGERED_RESTART),
-    family_entry(netsplit_nemesis::power::POWER_LOSS),
-    standalone_entry(netsplit_nemesis::power::BLACKOUT),
-    family_entry(netsplit_nemesis::power::AMNESIA),
-    family_entry(netsplit_nemesis::pause::PAUSE),
-    family_entry(netsplit_nemesis::leader::LEADER),
-    standalone_entry(netsplit_nemesis::depose::DEPOSE),
-    standalone_entry(netsplit_nemesis::interleave::INTERLEAVE),
-    family_entry(netsplit_nemesis::skew::SKEW),
-    family_entry(netsplit_nemesis::slow::SLOW),
-    family_entry(netsplit_nemesis::message_faults::BANDWIDTH),
-    family_entry(netsplit_nemesis::message_faults::LOSS),
-    family_entry(netsplit_nemesis::message_faults::DUPLICATION),
-    family_entry(netsplit_nemesis::message_faults::REORDERING),
-    standalone_entry(netsplit_nemesis::message_faults::LATE_MESSAGES),
-    family_entry(netsplit_nemesis::message_faults::CORRUPTION),
-    family_entry(netsplit_nemesis::disk::DISK_FULL),
-    family_entry(netsplit_nemesis::disk::FAILED_SYNC),
-    family_entry(netsplit_nemesis::disk::LYING_SYNC),
-    family_entry(netsplit_nemesis::disk::SLOW_DISK),
-    family_entry(netsplit_nemesis::disk::BIT_FLIP),
-    standalone_entry(netsplit_nemesis::uneven_disks::UNEVEN_DISKS),
-    standalone_entry(netsplit_nemesis::uneven_disks::BUSY_DISKS),
-    standalone_entry(netsplit_nemesis::idle_periods::IDLE_PERIODS),
-    variant_entry(netsplit_nemesis::application::RESET),
-    variant_entry(netsplit_nemesis::application::BLACK_HOLE),
-    standalone_entry(netsplit_nemesis::application::STOP),
-    standalone_entry(netsplit_nemesis::application::ROLLING_DEPLOY),
-    standalone_entry(netsplit_nemesis::application::KILL_CHILD),
-    standalone_entry(netsplit_nemesis::application::CALLS),
-    standalone_entry(netsplit_nemesis::application::CLOCK_STEP),
-    standalone_entry(netsplit_nemesis::application::COMMAND),
-    standalone_entry(netsplit_nemesis::application::UPGRADE),
-    standalone_entry(netsplit_nemesis::application::DNS),
-    standalone_entry(netsplit_nemesis::application::NEW_ADDRESS),
-    standalone_entry(netsplit_nemesis::each_node::ISOLATE_EACH),
-    standalone_entry(netsplit_nemesis::each_node::POWER_OFF_EACH),
-    standalone_entry(netsplit_nemesis::application::APPLICATION),
-    standalone_entry(netsplit_nemesis::chain::CHAIN),
-    standalone_entry(netsplit_nemesis::disk_speeds::DISK_SPEEDS),
-    standalone_entry(netsplit_nemesis::hooks::THRESHOLDS),
+/// The built-in nemeses, each with its role.
+pub(crate) const NEMESIS_ENTRIES: &[(Role, Nemesis)] = &[
+    (Role::Family, netsplit_nemesis::NONE),
+    (Role::Variant, netsplit_nemesis::swarm::SWARM),
+    (Role::Family, netsplit_nemesis::partition::PARTITION),
+    (Role::Variant, netsplit_nemesis::partition::HALVES),
+    (Role::Variant, netsplit_nemesis::partition::ISOLATE_ONE),
+    (Role::Variant, netsplit_nemesis::partition::UNIFORM_SIZE),
+    (Role::Variant, netsplit_nemesis::partition::UNIFORM_BLOCK),
+    (Role::Variant, netsplit_nemesis::partition::BRIDGE),
+    (Role::Variant, netsplit_nemesis::partition::MAJORITIES_RING),
+    (Role::Standalone, netsplit_nemesis::mid_write::MID_WRITE),
+    (Role::Standalone, netsplit_nemesis::mid_message::MID_MESSAGE),
+    (Role::Standalone, netsplit_nemesis::mid_message::MID_MESSAGE_CRASH),
+    (Role::Variant, netsplit_nemesis::swizzle::SWIZZLE),
+    (Role::Family, netsplit_nemesis::one_way::ONE_WAY),
+    (Role::Variant, netsplit_nemesis::one_way::ONE_WAY_LINK),
+    (Role::Family, netsplit_nemesis::flapping::FLAPPING),
+    (Role::Family, netsplit_nemesis::crash::CRASH),
+    (Role::Family, netsplit_nemesis::crash::ROLLING_RESTART),
+    (Role::Standalone, netsplit_nemesis::crash::FAST_RESTART),
+    (Role::Standalone, netsplit_nemesis::crash::STAGGERED_RESTART),
+    (Role::Family, netsplit_nemesis::power::POWER_LOSS),
+    (Role::Standalone, netsplit_nemesis::power::BLACKOUT),
+    (Role::Family, netsplit_nemesis::power::AMNESIA),
+    (Role::Family, netsplit_nemesis::pause::PAUSE),
+    (Role::Family, netsplit_nemesis::leader::LEADER),
+    (Role::Standalone, netsplit_nemesis::depose::DEPOSE),
+    (Role::Standalone, netsplit_nemesis::interleave::INTERLEAVE),
+    (Role::Family, netsplit_nemesis::skew::SKEW),
+    (Role::Family, netsplit_nemesis::slow::SLOW),
+    (Role::Family, netsplit_nemesis::message_faults::BANDWIDTH),
+    (Role::Family, netsplit_nemesis::message_faults::LOSS),
+    (Role::Family, netsplit_nemesis::message_faults::DUPLICATION),
+    (Role::Family, netsplit_nemesis::message_faults::REORDERING),
+    (Role::Standalone, netsplit_nemesis::message_faults::LATE_MESSAGES),
+    (Role::Family, netsplit_nemesis::message_faults::CORRUPTION),
+    (Role::Family, netsplit_nemesis::disk::DISK_FULL),
+    (Role::Family, netsplit_nemesis::disk::FAILED_SYNC),
+    (Role::Family, netsplit_nemesis::disk::LYING_SYNC),
+    (Role::Family, netsplit_nemesis::disk::SLOW_DISK),
+    (Role::Family, netsplit_nemesis::disk::BIT_FLIP),
+    (Role::Standalone, netsplit_nemesis::uneven_disks::UNEVEN_DISKS),
+    (Role::Standalone, netsplit_nemesis::uneven_disks::BUSY_DISKS),
+    (Role::Standalone, netsplit_nemesis::idle_periods::IDLE_PERIODS),
+    (Role::Variant, netsplit_nemesis::application::RESET),
+    (Role::Variant, netsplit_nemesis::application::BLACK_HOLE),
+    (Role::Standalone, netsplit_nemesis::application::STOP),
+    (Role::Standalone, netsplit_nemesis::application::ROLLING_DEPLOY),
+    (Role::Standalone, netsplit_nemesis::application::KILL_CHILD),
+    (Role::Standalone, netsplit_nemesis::application::CALLS),
+    (Role::Standalone, netsplit_nemesis::application::CLOCK_STEP),
+    (Role::Standalone, netsplit_nemesis::application::COMMAND),
+    (Role::Standalone, netsplit_nemesis::application::UPGRADE),
+    (Role::Standalone, netsplit_nemesis::application::DNS),
+    (Role::Standalone, netsplit_nemesis::application::NEW_ADDRESS),
+    (Role::Standalone, netsplit_nemesis::each_node::ISOLATE_EACH),
+    (Role::Standalone, netsplit_nemesis::each_node::POWER_OFF_EACH),
+    (Role::Standalone, netsplit_nemesis::application::APPLICATION),
+    (Role::Standalone, netsplit_nemesis::chain::CHAIN),
+    (Role::Standalone, netsplit_nemesis::disk_speeds::DISK_SPEEDS),
+    (Role::Standalone, netsplit_nemesis::hooks::THRESHOLDS),
 ];
 
 /// The built-in nemeses.
@@ -71,37 +71,22 @@ pub const NEMESES: &[Nemesis] = &{
     let mut nemeses = [netsplit_nemesis::NONE; NEMESIS_ENTRIES.len()];
     let mut index = 0;
     while index < nemeses.len() {
-        nemeses[index] = NEMESIS_ENTRIES[index].nemesis;
+        nemeses[index] = NEMESIS_ENTRIES[index].1;
         index += 1;
     }
     nemeses
 };
 
-/// A nemesis, with flags that specify where it is selected when the user does not choose a nemesis.
-#[derive(Clone, Copy)]
-pub(crate) struct NemesisEntry {
-    pub(crate) nemesis: Nemesis,
-    /// Whether swarm runs can select this nemesis.
-    pub(crate) in_swarms: bool,
-    /// Whether the comparison of systems has a row for this nemesis.
-    pub(crate) in_comparison: bool,
-}
-
-/// Creates the entry for a fault family, or for the family's default nemesis. Swarms can select it, and the comparison
-/// has a row for it for each system.
-const fn family_entry(nemesis: Nemesis) -> NemesisEntry {
-    NemesisEntry { nemesis, in_swarms: true, in_comparison: true }
-}
-
-/// Creates the entry for a mix of faults, or for a special case of a family. Swarms can select it, but a comparison row
-/// would duplicate the family's row.
-const fn variant_entry(nemesis: Nemesis) -> NemesisEntry {
-    NemesisEntry { nemesis, in_swarms: true, in_comparison: false }
-}
-
-/// Creates the entry for a nemesis that runs only on request, unless [`crate::plan::default_mix`] lists it.
-const fn standalone_entry(nemesis: Nemesis) -> NemesisEntry {
-    NemesisEntry { nemesis, in_swarms: false, in_comparison: false }
+/// Decides where a nemesis is selected when the user does not choose one.
+#[derive(PartialEq)]
+pub(crate) enum Role {
+    /// A fault family, or its default nemesis. Swarms can select it, and the comparison has a row for it for each system.
+    Family,
+    /// A mix of faults, or a special case of a family. Swarms can select it, but a comparison row would duplicate the
+    /// family's row.
+    Variant,
+    /// A nemesis that runs only on request, unless [`crate::plan::default_mix`] lists it.
+    Standalone,
 }
 
 #[cfg(test)]

@@ -83,13 +83,12 @@ impl<'c> Deployment<'c> {
     pub fn system_flags(self, system: &str) -> String {
         let SystemName { variant: system, model, .. } = SystemName::parse(system);
         let model_flag = model.map(|model| format!(" --model {}", model.word())).unwrap_or_default();
-        let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = self.0 else {
-            return format!("{system}{model_flag}");
-        };
-        let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| config_argument(file));
-        let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
-        let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
-        [Some(system_flag), Some(model_flag), date_flag, real_time_flag].into_iter().flatten().collect()
+        let Some(ProgramCluster { file, date, real_time, .. }) = self.0 else { return format!("{system}{model_flag}") };
+
+        let system = file.as_deref().map_or(system.to_owned(), config_argument);
+        let date_flag = date.as_ref().map(|date| format!(" --date {date}")).unwrap_or_default();
+        let real_time_flag = if *real_time { " --real-time" } else { "" };
+        format!("{system}{model_flag}{date_flag}{real_time_flag}")
     }
 
     /// Explains why two runs with one seed may differ on this machine. Returns `None` if they must not.

@@ -1,7 +1,8 @@
 //! What runs on the nodes: Rust code, or the real programs of a config.
 //!
 //! A stage whose work depends on that declares a small trait, and implements it for [`Simulated`]. `netsplit-host` has
-//! the only other implementation, which reaches the stage through a [`Slot`].
+//! the only other implementation, which reaches the stage through a [`Slot`]. A stage with a single step needs only a
+//! function.
 
 mod config;
 mod node_kind;

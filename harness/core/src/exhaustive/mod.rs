@@ -170,8 +170,10 @@ impl Search {
         let is_used = |offer: &Offer| registry.workloads().iter().any(|workload| workload.needs.contains(offer));
 
         let mut features = Vec::new();
-        for offer in system.offers.iter().filter(|offer| is_used(offer) && !is_tried(offer)) {
-            features.extend((!features.contains(offer)).then_some(*offer));
+        for offer in system.offers {
+            if is_used(offer) && !is_tried(offer) && !features.contains(offer) {
+                features.push(*offer);
+            }
         }
         features
     }

@@ -4,7 +4,6 @@ use netsplit_nemesis::{CutKind, Fault, NONE, Skew, Target};
 
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
-use crate::registry::Registry;
 
 /// The fault families that have placements.
 pub const FAMILIES: [&str; 5] = ["partition", "crash", "power-loss", "pause", "skew"];
@@ -69,14 +68,11 @@ pub fn supported_families(case: &Case) -> impl Iterator<Item = &'static str> {
 
 /// Returns the families that `nemeses` names, or else those that the design of `case` claims to tolerate.
 pub fn choose_families(case: &Case, nemeses: Option<&str>) -> Result<Vec<&'static str>, BadConfig> {
-    match nemeses {
-        Some(names) => parse_families(&case.registry, names),
-        None => Ok(supported_families(case).filter(|family| case.system.claim_under(&[family]).is_some()).collect()),
-    }
-}
+    let Some(nemeses) = nemeses else {
+        return Ok(supported_families(case).filter(|family| case.system.claim_under(&[family]).is_some()).collect());
+    };
 
-fn parse_families(registry: &Registry, nemeses: &str) -> Result<Vec<&'static str>, BadConfig> {
-    let names: Vec<&str> = registry.parse_nemesis_list(nemeses)?.iter().map(|nemesis| nemesis.name).collect();
+    let names: Vec<&str> = case.registry.parse_nemesis_list(nemeses)?.iter().map(|nemesis| nemesis.name).collect();
     if let Some(name) = names.iter().find(|name| **name != NONE.name && !FAMILIES.contains(name)) {
         let reason = format!("the exhaustive search cannot place `{name}`; choose from {}", FAMILIES.join(", "));
         return Err(BadConfig::Inconsistent(reason));

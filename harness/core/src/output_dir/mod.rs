@@ -20,7 +20,6 @@ use std::path::{Path, PathBuf};
 
 use manifest::Manifest;
 pub use recognize::{GENERATED_CONFIG_HEADER, PAGE_REFERENCE};
-use survey::Survey;
 
 /// A file that is in the way of netsplit's output. It is the payload of an [`io::Error`].
 #[derive(Debug, thiserror::Error)]
@@ -55,7 +54,7 @@ impl Claim {
         let mut manifest = Manifest::read(dir);
         let mut hidden_files = BTreeSet::new();
         for name in names {
-            hidden_files.extend(Survey::new(&manifest, name.as_ref())?.into_hidden_files()?);
+            hidden_files.extend(survey::inspect(&manifest, name.as_ref())?);
         }
 
         // If the process is killed, the next command must still be allowed to replace what was written.
@@ -132,14 +131,13 @@ impl Drop for Claim {
 /// Fails with a [`Conflict`] if netsplit may not replace one of the entries `names` of `dir`.
 pub fn require_replaceable(dir: &Path, names: &[impl AsRef<str>]) -> io::Result<()> {
     let manifest = Manifest::read(dir);
-    names.iter().try_for_each(|name| Survey::new(&manifest, name.as_ref())?.into_hidden_files().map(drop))
+    names.iter().try_for_each(|name| survey::inspect(&manifest, name.as_ref()).map(drop))
 }
 
 /// Returns the entries of `dir` that netsplit wrote and that have not been changed since.
 pub fn own_entries(dir: &Path) -> Vec<String> {
     let manifest = Manifest::read(dir);
-    let is_unchanged = |name: &String| Survey::new(&manifest, name).and_then(Survey::into_hidden_files).is_ok();
-    manifest.entries().into_iter().filter(is_unchanged).collect()
+    manifest.entries().into_iter().filter(|name| survey::inspect(&manifest, name).is_ok()).collect()
 }
 
 /// Returns whether netsplit has written any file in `dir`.

@@ -11,30 +11,26 @@ use super::{Conflict, recognize};
 
 /// The files in one entry that no manifest vouches for.
 #[derive(Default)]
-pub(super) struct Survey {
+struct Survey {
     /// Other programs leave hidden files such as `.DS_Store` everywhere. They are kept, and they are no conflict.
     hidden_files: BTreeSet<PathBuf>,
     visible_files: BTreeSet<PathBuf>,
 }
 
+/// Returns the hidden files of other programs in the entry `name`, or fails with its first conflict.
+pub(super) fn inspect(manifest: &Manifest, name: &str) -> io::Result<BTreeSet<PathBuf>> {
+    let mut survey = Survey::default();
+    let path = manifest.dir.join(name);
+    if manifest.lists(&path) || !recognize::file_identifies_itself(&path) {
+        survey.visit(&path, &[manifest], false)?;
+    }
+    match survey.visible_files.first() {
+        Some(file) => Err(Conflict::error(file)),
+        None => Ok(survey.hidden_files),
+    }
+}
+
 impl Survey {
-    pub(super) fn new(manifest: &Manifest, name: &str) -> io::Result<Survey> {
-        let mut survey = Survey::default();
-        let path = manifest.dir.join(name);
-        if manifest.lists(&path) || !recognize::file_identifies_itself(&path) {
-            survey.visit(&path, &[manifest], false)?;
-        }
-        Ok(survey)
-    }
-
-    /// Returns the hidden files, or fails with the first conflict.
-    pub(super) fn into_hidden_files(self) -> io::Result<BTreeSet<PathBuf>> {
-        match self.visible_files.first() {
-            Some(file) => Err(Conflict::error(file)),
-            None => Ok(self.hidden_files),
-        }
-    }
-
     /// `manifests` belong to the directories above `path`.
     fn visit(&mut self, path: &Path, manifests: &[&Manifest], is_hidden: bool) -> io::Result<()> {
         let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };

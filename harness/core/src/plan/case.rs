@@ -86,7 +86,7 @@ impl Case {
         if let Some(reason) = find_unsupported_fault(&plan, registry.hooks(system)) {
             return Err(BadConfig::Inconsistent(reason));
         }
-        plan.validate_hosts(&build_cluster(system, &plan.nodes))?;
+        plan.validate_hosts(&build_cluster(system, &plan.nodes)).map_err(BadConfig::Inconsistent)?;
 
         Ok(Case { plan, system, workload, registry })
     }
@@ -172,7 +172,7 @@ impl Case {
     /// Returns whether the run is simulated and small enough to show step by step, as a shrunk run usually is.
     #[doc(hidden)]
     pub fn fits_playground(&self) -> bool {
-        let step_count = self.schedule.len() + self.scripts.iter().map(Vec::len).sum::<usize>();
+        let step_count = self.schedule.len() + self.scripted_op_count();
         let is_simulated = !self.deployment().has_programs() && self.redis == super::RedisKind::Embedded;
         is_simulated && self.nodes.len() <= 7 && step_count <= 100 && self.length_ms <= 120_000
     }
@@ -205,27 +205,26 @@ impl Case {
     /// Returns the fault families of the run. These include the families of the requested nemeses, even if they
     /// generated no fault, and those of the scheduled faults and slow disks.
     pub fn families(&self) -> Vec<&str> {
-        let requested_nemeses = self.registry.parse_nemesis_list(&self.nemesis).unwrap_or_default();
-        let swarm_nemeses = self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok());
-        let requested_families =
-            requested_nemeses.into_iter().chain(swarm_nemeses).flat_map(|nemesis| nemesis.families.iter().copied());
-        requested_families.chain(self.families_in_plan()).collect::<BTreeSet<_>>().into_iter().collect()
+        let mut nemeses = self.registry.parse_nemesis_list(&self.nemesis).unwrap_or_default();
+        nemeses.extend(self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok()));
+
+        let mut families = BTreeSet::from_iter(self.families_in_plan());
+        families.extend(nemeses.iter().flat_map(|nemesis| nemesis.families));
+        families.into_iter().collect()
     }
 
     /// Returns the families of the faults and slow disks that the plan contains. After shrinking, these may be fewer
     /// than were requested.
     #[doc(hidden)]
     pub fn families_in_plan(&self) -> Vec<&str> {
-        let crash_family = (!self.dead.is_empty()).then_some("crash");
-        let has_slow_disks = !NormalDisks::of(self).slow_hosts(self).is_empty();
-        let disk_families = if has_slow_disks { UNEVEN_DISKS.families } else { &[] };
-        let scheduled_families = self.schedule.iter().map(|step| step.fault.family());
-        scheduled_families
-            .chain(crash_family)
-            .chain(disk_families.iter().copied())
-            .collect::<BTreeSet<_>>()
-            .into_iter()
-            .collect()
+        let mut families: BTreeSet<&str> = self.schedule.iter().map(|step| step.fault.family()).collect();
+        if !self.dead.is_empty() {
+            families.insert("crash");
+        }
+        if !NormalDisks::of(self).slow_hosts(self).is_empty() {
+            families.extend(UNEVEN_DISKS.families);
+        }
+        families.into_iter().collect()
     }
 
     /// Returns the model that the history is checked against.

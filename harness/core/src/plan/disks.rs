@@ -9,45 +9,35 @@ use crate::plan::{DEFAULT_SYNC_LATENCY, Plan, to_millis};
 const MIN_SLOW_SYNC_MS: u64 = 30;
 
 /// The fsync latency of the disks that are not slow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NormalDisks {
-    /// Normal disks have no entry in [`Plan::syncs_ms`].
-    Default,
-    /// Every host has an entry in [`Plan::syncs_ms`], and normal disks have this number of milliseconds.
-    Listed(u64),
+pub(crate) struct NormalDisks {
+    /// The latency if every host has an entry in [`Plan::syncs_ms`]. Otherwise, normal disks have no entry.
+    listed_ms: Option<u64>,
 }
 
 impl NormalDisks {
     pub(crate) fn of(case: &Case) -> NormalDisks {
-        let Some(&fastest_ms) = case.syncs_ms.values().min() else { return NormalDisks::Default };
-        let lists_every_host = case.cluster().hosts().iter().all(|host| case.syncs_ms.contains_key(host));
-        if lists_every_host && fastest_ms < MIN_SLOW_SYNC_MS {
-            NormalDisks::Listed(fastest_ms)
-        } else {
-            NormalDisks::Default
-        }
+        let fastest_ms = case.syncs_ms.values().copied().min();
+        let lists_every_host = || case.cluster().hosts().iter().all(|host| case.syncs_ms.contains_key(host));
+        NormalDisks { listed_ms: fastest_ms.filter(|ms| *ms < MIN_SLOW_SYNC_MS && lists_every_host()) }
     }
 
-    pub(crate) fn sync_ms(self) -> u64 {
-        match self {
-            NormalDisks::Default => to_millis(DEFAULT_SYNC_LATENCY),
-            NormalDisks::Listed(ms) => ms,
-        }
+    pub(crate) fn sync_ms(&self) -> u64 {
+        self.listed_ms.unwrap_or(to_millis(DEFAULT_SYNC_LATENCY))
     }
 
     /// Returns the hosts of `plan` whose disks are slow.
-    pub(crate) fn slow_hosts(self, plan: &Plan) -> Vec<String> {
-        let slow_disks = plan.syncs_ms.iter().filter(|(_, ms)| self != NormalDisks::Listed(**ms));
+    pub(crate) fn slow_hosts(&self, plan: &Plan) -> Vec<String> {
+        let slow_disks = plan.syncs_ms.iter().filter(|(_, ms)| self.listed_ms != Some(**ms));
         slow_disks.map(|(host, _)| host.clone()).collect()
     }
 
     /// Returns `plan` with normal disks on `hosts`.
-    pub(crate) fn restore(self, plan: &Plan, hosts: &[String]) -> Plan {
+    pub(crate) fn restore(&self, plan: &Plan, hosts: &[String]) -> Plan {
         let mut plan = plan.clone();
         for host in hosts {
-            match self {
-                NormalDisks::Default => plan.syncs_ms.remove(host),
-                NormalDisks::Listed(ms) => plan.syncs_ms.insert(host.clone(), ms),
+            match self.listed_ms {
+                None => plan.syncs_ms.remove(host),
+                Some(ms) => plan.syncs_ms.insert(host.clone(), ms),
             };
         }
         plan

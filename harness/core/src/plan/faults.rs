@@ -91,26 +91,12 @@ pub struct FaultRequest<'a> {
     pub nemeses: Vec<&'static Nemesis>,
 }
 
-impl<'a> FaultRequest<'a> {
-    pub(super) fn new(
-        seed: u64,
-        config: &'a Config,
-        system: &'a System,
-        cluster: Cluster,
-        registry: &'a Registry,
-    ) -> Result<FaultRequest<'a>, BadConfig> {
-        let nemeses = registry.parse_nemesis_list(&config.nemesis)?;
-        Ok(FaultRequest { seed, config, system, cluster, registry, nemeses })
-    }
-
+impl FaultRequest<'_> {
     /// Generates the faults for a phase of `length`. See [`generate_schedule`] for `timeouts`.
     pub fn generate(&self, length: Duration, timeouts: Option<&[Duration]>) -> GeneratedFaults {
         let (swarm, schedule) = self.generate_swarm_and_schedule(length, timeouts);
 
-        let mut dead_nodes = Vec::new();
-        if self.config.core {
-            dead_nodes = choose_dead_nodes(self.seed, &self.cluster);
-        }
+        let dead_nodes = if self.config.core { choose_dead_nodes(self.seed, &self.cluster) } else { Vec::new() };
 
         GeneratedFaults { swarm, schedule, dead_nodes, fsync_latencies_ms: self.generate_slow_disks() }
     }
@@ -138,7 +124,7 @@ impl<'a> FaultRequest<'a> {
         let mut rng = labeled_rng(self.seed, SWARM.name);
         let mut last_draw = (Vec::new(), Schedule::new());
         for _ in 0..MAX_SWARM_DRAWS {
-            let swarm = generate_swarm(&mut rng, self.system, self.config.beyond, self.registry);
+            let swarm = self.generate_swarm(&mut rng);
             let schedule = number_steps([requested.clone(), self.swarm_schedule(&swarm, length, timeouts)].concat());
             if schedule.iter().any(can_take_effect) {
                 return (swarm, schedule);
@@ -208,26 +194,22 @@ impl<'a> FaultRequest<'a> {
         let mut rng = labeled_rng(self.seed, nemesis.name);
         uneven_disks::generate_sync_times(&mut rng, &self.cluster, nemesis)
     }
-}
 
-/// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if
-/// `include_unclaimed` is set.
-fn generate_swarm(
-    rng: &mut ChaCha8Rng,
-    system: &System,
-    include_unclaimed: bool,
-    registry: &Registry,
-) -> Vec<SwarmMember> {
-    let mut allowed_families: BTreeSet<&str> = BTreeSet::new();
-    if include_unclaimed {
-        allowed_families.extend(registry.nemeses().iter().flat_map(|nemesis| nemesis.families));
-    } else if let Some(claim) = system.claims.choose(rng) {
-        allowed_families.extend(claim.under);
-        allowed_families.extend(RESET.families.iter().filter(|family| claim.covers(family)));
+    /// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if
+    /// [`Config::beyond`] is set.
+    fn generate_swarm(&self, rng: &mut ChaCha8Rng) -> Vec<SwarmMember> {
+        let FaultRequest { config, system, registry, .. } = self;
+        let mut allowed_families: BTreeSet<&str> = BTreeSet::new();
+        if config.beyond {
+            allowed_families.extend(registry.nemeses().iter().flat_map(|nemesis| nemesis.families));
+        } else if let Some(claim) = system.claims.choose(rng) {
+            allowed_families.extend(claim.under);
+            allowed_families.extend(RESET.families.iter().filter(|family| claim.covers(family)));
+        }
+        allowed_families.retain(|family| *family != "none" && is_mixed_by_default(registry, family));
+
+        swarm::generate_mix(rng, &allowed_families, &registry.swarm_nemeses())
     }
-    allowed_families.retain(|family| *family != "none" && is_mixed_by_default(registry, family));
-
-    swarm::generate_mix(rng, &allowed_families, &registry.swarm_nemeses())
 }
 
 /// Returns whether default mixes and swarms have faults of `family`. The programs of a config get the faults of programs
@@ -276,8 +258,8 @@ pub fn generate_schedule(
 /// Sorts the steps by their start times and assigns consecutive IDs.
 pub fn number_steps(mut schedule: Schedule) -> Schedule {
     schedule.sort_by_key(|step| step.at_ms);
-    for (id, step) in schedule.iter_mut().enumerate() {
-        step.id = u32::try_from(id).expect("a schedule is short");
+    for (id, step) in (0..).zip(&mut schedule) {
+        step.id = id;
     }
     schedule
 }

@@ -5,7 +5,7 @@
 use netsplit_checker::data::DataType;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
-use netsplit_nemesis::{CLIENTS, NONE};
+use netsplit_nemesis::{CLIENTS, NONE, Nemesis};
 use netsplit_runtime::behavior::LATEST_FORMAT;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Level, Offer};
@@ -59,18 +59,24 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
 
     let nodes = registry.deployment().node_names(config.nodes);
     let cluster = build_cluster(variant.system, &nodes);
-    let generator = Generator { seed, config, registry, variant, workload };
+    let requested = registry.parse_nemesis_list(&config.nemesis)?;
+    let generator = Generator { seed, config, registry, variant, workload, nemeses: &requested };
 
-    let shape = generator.workload_shape(&nodes);
-    let scripts = generator.scripts(&shape)?;
+    let shape = WorkloadShape {
+        nodes: registry.deployment().client_facing_nodes(&nodes),
+        clients: config.clients,
+        length: config.time_limit,
+        rate: config.rate,
+    };
+    let scripts = generator.scripts(&shape);
     let phases = generator.outer_phases(&shape, &scripts);
 
     let latencies = config.latency.generate(seed, &cluster);
-    let nemesis = generator.nemesis_names()?;
+    let nemesis = generator.nemesis_names();
     let mut timing = generator.timing(&latencies, &phases);
     timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
 
-    let request = FaultRequest::new(seed, config, variant.system, cluster, registry)?;
+    let request = FaultRequest { seed, config, system: variant.system, cluster, registry, nemeses: requested.clone() };
     let faults = planner(registry).generate_faults(request)?;
 
     let mut plan = Plan {
@@ -103,7 +109,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     if !plan.dead.is_empty() {
         plan.finale.truncate(plan.final_reads().len());
     }
-    delay_main_phase(&mut plan, to_millis(timing.startup_time));
+    plan.move_main_phase(to_millis(timing.startup_time));
     Ok(plan)
 }
 
@@ -114,26 +120,17 @@ struct Generator<'a> {
     registry: &'a Registry,
     variant: Variant,
     workload: &'static Workload,
+    nemeses: &'a [&'static Nemesis],
 }
 
 impl Generator<'_> {
-    fn workload_shape(&self, nodes: &[String]) -> WorkloadShape {
-        WorkloadShape {
-            nodes: self.registry.deployment().client_facing_nodes(nodes),
-            clients: self.config.clients,
-            length: self.config.time_limit,
-            rate: self.config.rate,
-        }
-    }
-
     /// Returns the names of the nemeses, with a random choice of small thresholds in place of `thresholds`.
-    fn nemesis_names(&self) -> Result<String, BadConfig> {
-        let nemeses = self.registry.parse_nemesis_list(&self.config.nemesis)?;
+    fn nemesis_names(&self) -> String {
         let (mut thresholds, given): (Vec<_>, Vec<_>) = (self.registry.hooks(self.variant.system).thresholds.iter())
             .partition(|threshold| self.variant.parameters.get(&threshold.parameter).is_none());
 
         // A value in the system's name takes precedence.
-        let mut names: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
+        let mut names: Vec<&str> = self.nemeses.iter().map(|nemesis| nemesis.name).collect();
         names.retain(|name| given.iter().all(|threshold| threshold.nemesis.name != *name));
 
         if let Some(position) = names.iter().position(|name| *name == THRESHOLDS.name) {
@@ -141,11 +138,11 @@ impl Generator<'_> {
             thresholds.retain(|_| rng.random_ratio(SMALL_THRESHOLD_PERCENT, 100));
             names.splice(position..=position, thresholds.iter().map(|threshold| threshold.nemesis.name));
         }
-        Ok(if names.is_empty() { NONE.name.to_owned() } else { names.join(",") })
+        if names.is_empty() { NONE.name.to_owned() } else { names.join(",") }
     }
 
     /// Generates the operations of each client in the main phase.
-    fn scripts(&self, shape: &WorkloadShape) -> Result<Vec<Script>, BadConfig> {
+    fn scripts(&self, shape: &WorkloadShape) -> Vec<Script> {
         let mut scripts = self.registry.node_kind().generate_scripts(self.workload, self.seed, shape);
 
         if self.workload.name == LINK_API.name {
@@ -153,8 +150,7 @@ impl Generator<'_> {
         }
 
         // This nemesis injects no fault. It silences the clients instead.
-        let nemeses = self.registry.parse_nemesis_list(&self.config.nemesis)?;
-        if nemeses.iter().any(|nemesis| nemesis.name == IDLE_PERIODS.name) {
+        if self.nemeses.iter().any(|nemesis| nemesis.name == IDLE_PERIODS.name) {
             let mut rng = labeled_rng(self.seed, IDLE_PERIODS.name);
             let periods = generate_idle_periods(&mut rng, to_millis(shape.length));
             for script in &mut scripts {
@@ -170,7 +166,7 @@ impl Generator<'_> {
             }
         }
 
-        Ok(scripts)
+        scripts
     }
 
     /// Returns whether the workload reads links, and the system's name chooses how they are read. A read that counts a
@@ -251,18 +247,5 @@ impl Generator<'_> {
             link.ms = fixed_ms.unwrap_or(link.ms);
         }
         latencies
-    }
-}
-
-/// Moves the main phase, with its operations and faults, from time 0 to `start_ms`.
-fn delay_main_phase(plan: &mut Plan, start_ms: u64) {
-    plan.start_ms = start_ms;
-    plan.length_ms = plan.length_ms.saturating_add(start_ms);
-
-    for op in plan.scripts.iter_mut().flatten() {
-        op.at_ms = op.at_ms.saturating_add(start_ms);
-    }
-    for step in &mut plan.schedule {
-        step.at_ms = step.at_ms.saturating_add(start_ms);
     }
 }

@@ -54,17 +54,20 @@ impl LinkLatency {
 
 /// Returns how many times slower the slowest link is than the slowest default link, rounded up.
 pub(super) fn required_timeout_scale(links: &[Latency]) -> u32 {
-    let slowest_ms = links.iter().map(|link| link.ms).max().unwrap_or_default();
-    let scale = slowest_ms.div_ceil(LinkLatency::default().most_ms).max(1);
-    u32::try_from(scale).unwrap_or(u32::MAX)
+    slowest_link_in_units(links, LinkLatency::default().most_ms)
+}
+
+/// Returns the latency of the slowest link in multiples of `unit_ms`, rounded up to at least 1.
+fn slowest_link_in_units(links: &[Latency], unit_ms: u64) -> u32 {
+    let units = links.iter().map(|link| link.ms.div_ceil(unit_ms)).fold(1, u64::max);
+    u32::try_from(units).unwrap_or(u32::MAX)
 }
 
 /// Returns the smallest factor with which the example systems work on these links. Their shortest timeout, of 250 ms,
 /// must outlast three round trips.
 #[doc(hidden)]
 pub fn min_timeout_scale(links: &[Latency]) -> u32 {
-    let slowest_ms = links.iter().map(|link| link.ms).max().unwrap_or_default();
-    u32::try_from(slowest_ms.div_ceil(40).max(1)).unwrap_or(u32::MAX)
+    slowest_link_in_units(links, 40)
 }
 
 /// Returns the factor for the timeouts of nodes whose clients wait for `request_timeout`.

@@ -4,15 +4,13 @@
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
-use crate::config::ProgramCluster;
+use crate::config::{MAX_NODES, ProgramCluster};
 use crate::plan::{BadConfig, Config, Plan, to_millis};
 use crate::registry::Registry;
 
 /// The failed requests that prove a node unavailable. Fewer can come from connections that broke in an earlier fault.
 pub const MIN_FAILURES: usize = 5;
 
-/// The maximum number of nodes in a plan.
-pub(crate) const MAX_NODES: u64 = crate::config::MAX_NODES;
 pub(crate) const MAX_CLIENTS: u64 = 10_000;
 pub(crate) const MAX_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const MAX_OPERATIONS: u64 = 10_000_000;
@@ -112,15 +110,15 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
 }
 
 fn check_operations(plan: &Plan) -> Result<(), BadConfig> {
-    let script_op_count = plan.scripts.iter().map(|script| len_u64(script)).sum::<u64>();
+    let script_op_count = plan.scripted_op_count() as u64;
     let final_ops_per_node = plan.finale.iter().map(|op| len_u64(&op.args).max(1)).sum::<u64>();
     let final_op_count = final_ops_per_node.saturating_mul(len_u64(&plan.finale_nodes));
     let total_op_count = script_op_count.saturating_add(final_op_count).saturating_add(len_u64(&plan.setup));
     check_range("the number of operations", total_op_count, 0, MAX_OPERATIONS)?;
     // A client sleeps until its next operation is due, even if that time is after the main phase.
     let latest_ms = plan.length_ms + plan.recovery_ms;
-    for planned_op in plan.scripts.iter().flatten() {
-        check_range("the time of an operation in milliseconds", planned_op.at_ms, 0, latest_ms)?;
+    for at_ms in plan.op_starts_ms() {
+        check_range("the time of an operation in milliseconds", at_ms, 0, latest_ms)?;
     }
     for op in plan.ops().chain(&plan.setup) {
         check_range("the length of an operation's name in bytes", op.f.len() as u64, 1, MAX_NAME_BYTES)?;

@@ -5,6 +5,7 @@ mod backoff;
 pub mod case;
 pub mod default_mix;
 pub(crate) mod disks;
+mod events;
 pub mod faults;
 mod generate;
 pub mod latency;
@@ -295,7 +296,7 @@ impl Plan {
     /// Returns the operations of the scripts and of the final phase.
     #[doc(hidden)]
     pub fn ops(&self) -> impl Iterator<Item = &Op> {
-        self.scripts.iter().flatten().map(|planned| &planned.op).chain(&self.finale)
+        self.scripted_ops().chain(&self.finale)
     }
 
     /// Returns the operations that every final node receives.
@@ -380,8 +381,7 @@ impl Plan {
     }
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
-    pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), BadConfig> {
-        let inconsistency_error = |message: String| Err(BadConfig::Inconsistent(message));
+    pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), String> {
         let hosts = cluster.hosts();
         for (index, node) in self.nodes.iter().enumerate() {
             // The config's own validation covers the names of its services.
@@ -392,13 +392,13 @@ impl Plan {
                 || [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER].contains(&node.as_str())
                 || hosts[index + 1..].contains(node)
             {
-                return inconsistency_error(format!("`{}` is not a valid node name", node.escape_debug()));
+                return Err(format!("`{}` is not a valid node name", node.escape_debug()));
             }
         }
         let is_known = |host: &String| host == CLIENTS || hosts.contains(host);
         if let Some(node) = self.dead.iter().find(|node| !self.nodes.contains(node) || self.finale_nodes.contains(node))
         {
-            return inconsistency_error(format!(
+            return Err(format!(
                 "`{}` cannot be listed as dead: it is not a node, or it gets final reads",
                 node.escape_debug()
             ));
@@ -406,15 +406,15 @@ impl Plan {
         let mut seen_step_ids = BTreeSet::new();
         for step in &self.schedule {
             if let Some(error) = step.fault.validation_error(cluster) {
-                return inconsistency_error(format!("fault {} {error}", step.id));
+                return Err(format!("fault {} {error}", step.id));
             }
             if !seen_step_ids.insert(step.id) {
-                return inconsistency_error(format!("two faults have the id {}", step.id));
+                return Err(format!("two faults have the id {}", step.id));
             }
         }
         for link in &self.latencies {
             if !is_known(&link.a) || !is_known(&link.b) || link.ms > 60_000 {
-                return inconsistency_error(format!(
+                return Err(format!(
                     "the latency of the link {}–{} is invalid: both hosts must exist, and the limit is 60 s",
                     link.a.escape_debug(),
                     link.b.escape_debug()
@@ -422,22 +422,16 @@ impl Plan {
             }
         }
         if let Some((host, ms)) = self.syncs_ms.iter().find(|(host, ms)| !hosts.contains(host) || **ms > 60_000) {
-            return inconsistency_error(format!(
+            return Err(format!(
                 "the fsync latency of {ms} ms on `{}` is invalid: the host must exist, and the limit is 60 s",
                 host.escape_debug()
             ));
         }
-        let mut final_read_nodes = self.finale_nodes.clone();
-        final_read_nodes.sort_unstable();
-        if final_read_nodes.windows(2).any(|pair| pair[0] == pair[1]) {
-            return inconsistency_error("a node is listed twice for the final reads".into());
+        if BTreeSet::from_iter(&self.finale_nodes).len() < self.finale_nodes.len() {
+            return Err("a node is listed twice for the final reads".into());
         }
-        let mut target_nodes =
-            self.scripts.iter().flatten().map(|planned_op| &planned_op.node).chain(&self.finale_nodes);
-        match target_nodes.find(|node| !self.nodes.contains(node)) {
-            Some(node) => {
-                inconsistency_error(format!("an operation is sent to `{}`, which is not a node", node.escape_debug()))
-            }
+        match self.destinations().find(|node| !self.nodes.contains(node)) {
+            Some(node) => Err(format!("an operation is sent to `{}`, which is not a node", node.escape_debug())),
             None => Ok(()),
         }
     }

@@ -62,7 +62,6 @@ impl Plan {
     /// Returns an upper bound on the time that test commands add after the main phase. The drivers and then the last
     /// command can each reach the timeout.
     pub(super) fn max_test_command_ms(&self) -> u64 {
-        let timeout_ms = self.test_commands().map_or(0, |tests| tests.timeout.as_millis());
-        u64::try_from(2 * timeout_ms).unwrap_or(u64::MAX)
+        self.test_commands().map_or(0, |tests| to_millis(tests.timeout).saturating_mul(2))
     }
 }

@@ -1,6 +1,7 @@
 //! Renders a recording as a chronological transcript, and finds the first line in which two transcripts differ.
 
 use std::fmt::Write;
+use std::time::Duration;
 
 use netsplit_runtime::net::message_log::MessageEvent;
 
@@ -18,10 +19,8 @@ pub fn render_transcript(recording: &Recording) -> String {
     let mut events = recording.history.events.iter().zip(history_text.lines()).peekable();
     let mut text = String::new();
     for message in &recording.record.messages {
-        while let Some((event, line)) =
-            events.next_if(|(event, _)| event.time.as_nanos() <= u128::from(message.time_ns))
-        {
-            push_line(&mut text, event.time.as_nanos(), line);
+        while let Some((event, line)) = events.next_if(|(event, _)| event.time <= message.time()) {
+            push_line(&mut text, event.time, line);
         }
         let host_name = |index: u16| recording.record.hosts[usize::from(index)].as_ref();
         let (from, to, port, size) = (host_name(message.from), host_name(message.to), message.port, message.size_bytes);
@@ -31,30 +30,24 @@ pub fn render_transcript(recording: &Recording) -> String {
             MessageEvent::Lose => format!("{size} bytes from {from} to {to} are lost (port {port})"),
             MessageEvent::Deliver => format!("{to} receives {size} bytes from {from} (port {port})"),
         };
-        push_line(&mut text, u128::from(message.time_ns), &line);
+        push_line(&mut text, message.time(), &line);
     }
-    events.for_each(|(event, line)| push_line(&mut text, event.time.as_nanos(), line));
+    events.for_each(|(event, line)| push_line(&mut text, event.time, line));
+
+    let mut push_last_line = |line: &str| push_line(&mut text, recording.simulated, line);
     for stuck_node in &recording.stuck {
-        push_line(
-            &mut text,
-            recording.simulated.as_nanos(),
-            &format!("{} failed to recover: {}", stuck_node.node, stuck_node.reason),
-        );
+        push_last_line(&format!("{} failed to recover: {}", stuck_node.node, stuck_node.reason));
     }
     if let Some(panicked) = &recording.panicked {
-        push_line(
-            &mut text,
-            recording.simulated.as_nanos(),
-            &format!("panic: {:?} at {}", panicked.message, panicked.location),
-        );
+        push_last_line(&format!("panic: {:?} at {}", panicked.message, panicked.location));
     }
-    push_line(&mut text, recording.simulated.as_nanos(), "the run ends");
+    push_last_line("the run ends");
     text
 }
 
-fn push_line(text: &mut String, time_ns: u128, line: &str) {
-    let (seconds, micros) = (time_ns / 1_000_000_000, time_ns / 1000 % 1_000_000);
-    writeln!(text, "{seconds:>4}.{micros:06} s  {line}").expect("writing to memory does not fail");
+fn push_line(text: &mut String, time: Duration, line: &str) {
+    writeln!(text, "{:>4}.{:06} s  {line}", time.as_secs(), time.subsec_micros())
+        .expect("writing to memory does not fail");
 }
 
 /// The first line in which two texts differ.
@@ -73,27 +66,15 @@ pub struct Difference {
 impl Difference {
     /// Returns the first difference between two texts, or `None` if they are equal.
     pub fn find_first(left: &str, right: &str) -> Option<Difference> {
-        let take_lines = |text: &str, from: usize, count: usize| -> Vec<String> {
-            text.lines().skip(from).take(count).map(str::to_owned).collect()
-        };
-        let (mut left_lines, mut right_lines) = (left.lines(), right.lines());
-        let mut line_index = 0_usize;
-        loop {
-            match (left_lines.next(), right_lines.next()) {
-                (None, None) => return None,
-                (left_line, right_line) if left_line == right_line => line_index += 1,
-                (left_line, right_line) => {
-                    let from = line_index.saturating_sub(CONTEXT_LINES);
-                    let context_lines = take_lines(left, from, line_index - from);
-                    return Some(Difference {
-                        line: line_index,
-                        before: context_lines,
-                        one: left_line.map(str::to_owned),
-                        other: right_line.map(str::to_owned),
-                    });
-                }
-            }
-        }
+        let left: Vec<&str> = left.lines().collect();
+        let right: Vec<&str> = right.lines().collect();
+        let line = (0..left.len().max(right.len())).find(|&line| left.get(line) != right.get(line))?;
+        Some(Difference {
+            line,
+            before: left[line.saturating_sub(CONTEXT_LINES)..line].iter().map(ToString::to_string).collect(),
+            one: left.get(line).map(ToString::to_string),
+            other: right.get(line).map(ToString::to_string),
+        })
     }
 
     /// Formats the preceding lines, followed by the two differing lines with the given labels.

@@ -44,8 +44,11 @@ impl BugTrigger {
             if let Some((node, op)) =
                 plan.requests().find(|(node, op)| is_invocation_of(operation.invocation, node, op))
             {
-                let succeeded = has_succeeded(operation);
-                operations.push(RequiredOperation { node: node.into(), op: op.clone(), answered: succeeded });
+                operations.push(RequiredOperation {
+                    node: node.into(),
+                    op: op.clone(),
+                    answered: has_succeeded(operation),
+                });
             }
         }
         if let Some(last_operation) = operations.last_mut() {
@@ -57,9 +60,8 @@ impl BugTrigger {
     /// Extracts the trigger of the bug `expected_signature` from a run, or of the run's first bug if
     /// `expected_signature` is `None`. Returns `None` if the run has no such bug.
     pub fn from_trial(trial: &Trial, expected_signature: Option<&Signature>) -> Option<BugTrigger> {
-        let is_match =
-            |signature: &Signature| expected_signature.is_none_or(|expected_signature| expected_signature == signature);
-        let signature = trial.signatures().into_iter().find(is_match)?;
+        let signature =
+            trial.signatures().into_iter().find(|found| expected_signature.is_none_or(|expected| expected == found))?;
         let evidence = trial.results.evidence_of(&signature);
         Some(BugTrigger::new(&trial.case, &trial.recording.history, signature, evidence))
     }
@@ -220,7 +222,7 @@ impl RequiredOperation {
     fn succeeded_in(&self, operations: &[Operation<'_>]) -> Option<bool> {
         let invocations =
             operations.iter().filter(|operation| is_invocation_of(operation.invocation, &self.node, &self.op));
-        invocations.map(has_succeeded).reduce(|any_ok, is_ok| any_ok || is_ok)
+        invocations.map(has_succeeded).max()
     }
 }
 
@@ -229,8 +231,9 @@ impl std::fmt::Display for RequiredOperation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let is_action = PlannedAction::from_op(&self.op).is_some();
         let arguments = self.op.args.iter().filter(|_| !is_action).map(ToString::to_string);
-        let parts: Vec<String> = [self.op.f.clone(), self.op.key().to_owned()].into_iter().chain(arguments).collect();
-        let non_empty_parts: Vec<&str> = parts.iter().map(String::as_str).filter(|word| !word.is_empty()).collect();
-        write!(f, "the request `{}` to {}", sanitize(&non_empty_parts.join(" "), 80), sanitize(&self.node, 32))
+        let mut parts: Vec<String> =
+            [self.op.f.clone(), self.op.key().to_owned()].into_iter().chain(arguments).collect();
+        parts.retain(|part| !part.is_empty());
+        write!(f, "the request `{}` to {}", sanitize(&parts.join(" "), 80), sanitize(&self.node, 32))
     }
 }

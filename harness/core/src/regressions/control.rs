@@ -56,7 +56,7 @@ fn find_refused_scenario(baseline: &Trial, bug: &Bug) -> Result<Option<String>, 
     let case = &baseline.case;
     let mut actions: Vec<&str> = bug.operations.iter().map(|operation| operation.op.f.as_str()).collect();
     if actions.is_empty() {
-        actions.extend(case.scripts.iter().flatten().map(|planned| planned.op.f.as_str()));
+        actions.extend(case.scripted_ops().map(|op| op.f.as_str()));
     }
     let is_accepted = |trial: &Trial| {
         let has_data = bug.rule_status(trial).doubt.is_none();

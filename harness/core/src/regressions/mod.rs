@@ -181,7 +181,9 @@ pub fn file_name(file: &Path) -> String {
 pub fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> io::Result<Capsule> {
     let mut recorded_trigger =
         capsule.bug.clone().and_then(Bug::into_trigger).or_else(|| read_from_run_dir(source_path, &capsule));
-    if let (Some(trigger), true) = (&mut recorded_trigger, !destinations(&trial.case).eq(destinations(&capsule.plan))) {
+    if let Some(trigger) = &mut recorded_trigger
+        && !trial.case.destinations().eq(capsule.plan.destinations())
+    {
         // A variation may send its requests to different nodes, so the recorded operations do not apply.
         trigger.operations.clear();
     }
@@ -189,10 +191,6 @@ pub fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) ->
     let trigger = BugTrigger::from_trial(trial, expected_signature).or(recorded_trigger);
     std::fs::create_dir_all(parent_dir(file))?;
     write_test(file, trial, trigger, capsule.redis_version)
-}
-
-fn destinations(plan: &crate::plan::Plan) -> impl Iterator<Item = &String> {
-    plan.scripts.iter().flatten().map(|planned| &planned.node).chain(&plan.finale_nodes)
 }
 
 fn write_test(

@@ -1,7 +1,9 @@
 //! Replays a regression test's plan and its variations, and combines the runs into one result.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::RegressionStatus;
 use super::variations::{node_permutation, plan_variation, variation_count};
@@ -51,24 +53,19 @@ pub fn replay_with_variations(
     let (old_verdict, new_verdict) = (capsule.verdict, baseline.results.overall);
     let is_unchanged = old_verdict == new_verdict && baseline.results.digest == capsule.digest;
     // A consistency bug can return as another anomaly of the same checker, but another rule is another bug.
-    let has_same_checker =
-        |found: &Signature| bug.signature.as_ref().is_some_and(|saved| saved.checker == found.checker);
-    let is_worse = old_verdict < Overall::Liveness
-        && !bug.rule_status(&baseline).exists
-        && baseline.signatures().iter().any(has_same_checker);
+    let is_saved_checker = |checker: &str| bug.signature.as_ref().is_some_and(|saved| saved.checker == checker);
+    let is_worse =
+        old_verdict < Overall::Liveness && baseline.signatures().iter().any(|found| is_saved_checker(&found.checker));
     // After a change of the claim, another checker reports the same bug.
     let has_new_checker = new_verdict == Overall::Invalid
         && !case.runs_actions()
-        && !bug.rule_status(&baseline).exists
-        && bug
-            .signature
-            .as_ref()
-            .is_some_and(|saved| baseline.results.verdicts.iter().all(|result| result.checker != saved.checker));
+        && bug.signature.is_some()
+        && !baseline.results.verdicts.iter().any(|result| is_saved_checker(&result.checker));
     let (mut reproduction, mut unmet_conditions) =
         (None, if is_unchanged && bug.signature.is_none() { Vec::new() } else { bug.unmet_conditions(&baseline) });
     let mut run_count = 1;
     let mut defect = None;
-    if bug.is_reproduced_by(&baseline) || is_worse || has_new_checker {
+    if bug.is_reproduced_by(&baseline) || (is_worse || has_new_checker) && !bug.rule_status(&baseline).exists {
         reproduction = Some((0, baseline.clone()));
     } else {
         defect = super::control::find_defect(&baseline, &bug)?;
@@ -76,13 +73,14 @@ pub fn replay_with_variations(
     }
     if reproduction.is_none() && defect.is_none() {
         run_count = variation_count(&baseline);
-        for (variation_number, outcome) in run_variations(case, &bug, run_count, jobs, heartbeat)? {
+        for (number, outcome) in run_variations(case, &bug, run_count, jobs, heartbeat)? {
             match outcome {
-                VariationOutcome::Reproduced(trial) => reproduction = Some((variation_number, *trial)),
-                VariationOutcome::NotReproduced(variation_unmet_conditions)
-                    if variation_unmet_conditions.len() < unmet_conditions.len() =>
-                {
-                    unmet_conditions = variation_unmet_conditions;
+                VariationOutcome::Reproduced(trial) => {
+                    reproduction = Some((number, *trial));
+                    break;
+                }
+                VariationOutcome::NotReproduced(unmet) if unmet.len() < unmet_conditions.len() => {
+                    unmet_conditions = unmet;
                 }
                 VariationOutcome::NotReproduced(_) => {}
             }
@@ -118,19 +116,10 @@ enum VariationOutcome {
     NotReproduced(Vec<String>),
 }
 
-/// State shared by the worker threads.
-struct SharedState {
-    next_variation: u64,
-    is_reproduced: bool,
-    outcomes: Vec<(u64, VariationOutcome)>,
-    error: Option<SimulationError>,
-}
-
-/// Runs the variations starting at number 1. Returns their outcomes in order, up to the first variation that reproduces
-/// the bug.
+/// Runs the variations starting at number 1. Returns their outcomes in order.
 ///
-/// Variations are handed out in order, and none starts after the bug is reproduced. All earlier variations have started
-/// by then, so the result is deterministic.
+/// Variations are handed out in order, and the workers stop once the bug is reproduced. All earlier variations have
+/// started by then, so the outcomes up to the first reproduction are deterministic.
 fn run_variations(
     case: &Case,
     bug: &Bug,
@@ -138,51 +127,40 @@ fn run_variations(
     jobs: usize,
     heartbeat: &(dyn Fn() + Sync),
 ) -> Result<Vec<(u64, VariationOutcome)>, SimulationError> {
-    let shared_state =
-        Mutex::new(SharedState { next_variation: 1, is_reproduced: false, outcomes: Vec::new(), error: None });
+    let next_number = AtomicU64::new(1);
+    let should_stop = AtomicBool::new(false);
+    let outcomes = Mutex::new(BTreeMap::new());
     let run_worker = || {
-        loop {
-            let variation_number = {
-                let mut shared_state = shared_state.lock().expect("no worker thread panicked");
-                if shared_state.is_reproduced || shared_state.error.is_some() || shared_state.next_variation >= count {
-                    return;
-                }
-                shared_state.next_variation += 1;
-                shared_state.next_variation - 1
-            };
-            // Skip a variation that is not a valid plan.
-            let Ok(case) = case.with_plan(plan_variation(case, variation_number)) else { continue };
-            let node_mapping = node_permutation(&case, variation_number);
-            let outcomes = Trial::run(case);
-            heartbeat();
-            let mut shared_state = shared_state.lock().expect("no worker thread panicked");
-            match outcomes {
-                Ok(trial) if bug.is_reproduced_by(&trial) => {
-                    shared_state.is_reproduced = true;
-                    shared_state.outcomes.push((variation_number, VariationOutcome::Reproduced(Box::new(trial))));
-                }
-                Ok(trial) => shared_state.outcomes.push((
-                    variation_number,
-                    VariationOutcome::NotReproduced(bug.with_renamed_nodes(&node_mapping).unmet_conditions(&trial)),
-                )),
-                Err(error) => shared_state.error = Some(error),
+        while !should_stop.load(Ordering::Relaxed) {
+            let number = next_number.fetch_add(1, Ordering::Relaxed);
+            if number >= count {
+                return;
             }
+
+            // Skip a variation that is not a valid plan.
+            let Ok(case) = case.with_plan(plan_variation(case, number)) else { continue };
+            let node_mapping = node_permutation(&case, number);
+            let outcome = Trial::run(case).map(|trial| {
+                if bug.is_reproduced_by(&trial) {
+                    VariationOutcome::Reproduced(Box::new(trial))
+                } else {
+                    VariationOutcome::NotReproduced(bug.with_renamed_nodes(&node_mapping).unmet_conditions(&trial))
+                }
+            });
+            heartbeat();
+
+            should_stop.fetch_or(!matches!(outcome, Ok(VariationOutcome::NotReproduced(_))), Ordering::Relaxed);
+            outcomes.lock().expect("no worker thread panicked").insert(number, outcome);
         }
     };
+
     std::thread::scope(|scope| {
         for _ in 0..jobs.max(1) {
             scope.spawn(run_worker);
         }
     });
-    let SharedState { mut outcomes, error, .. } = shared_state.into_inner().expect("no worker thread panicked");
-    if let Some(error) = error {
-        return Err(error);
-    }
-    outcomes.sort_by_key(|(variation_number, _)| *variation_number);
-    let first_reproduction =
-        outcomes.iter().position(|(_, outcome)| matches!(outcome, VariationOutcome::Reproduced(_)));
-    outcomes.truncate(first_reproduction.map_or(outcomes.len(), |first_reproduction| first_reproduction + 1));
-    Ok(outcomes)
+    let outcomes = outcomes.into_inner().expect("no worker thread panicked");
+    outcomes.into_iter().map(|(number, outcome)| Ok((number, outcome?))).collect()
 }
 
 impl ReplayResult {

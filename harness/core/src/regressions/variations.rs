@@ -7,7 +7,7 @@
 //! The plan is therefore run many times with different gaps between events, node roles, latencies and seeds. Every
 //! variation stays within the limits of a generated plan.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use netsplit_nemesis::Step;
 use netsplit_runtime::node::rng::labeled_rng;
@@ -85,13 +85,11 @@ pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
             *time_ms = time_ms.saturating_add(extra_ms);
         }
         plan.length_ms += extra_ms;
-        let mapping = node_permutation(&plan, variation_number);
-        permute_nodes(&mut plan, &mapping);
+        permute_nodes(&mut plan, variation_number);
         return plan;
     }
     let mut rng = labeled_rng(variation_number, "shift of a kept plan");
-    let mapping = node_permutation(&plan, variation_number);
-    permute_nodes(&mut plan, &mapping);
+    permute_nodes(&mut plan, variation_number);
     add_jitter(&mut plan, &mut rng);
     extend_gaps(&mut plan, &mut rng);
     if rng.random_bool(0.5) {
@@ -133,14 +131,13 @@ fn tolerates_late_messages(case: &Case) -> bool {
 pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<String, String> {
     let mut rng = labeled_rng(variation_number, "names of a kept plan's nodes");
     let mut shuffled_nodes = plan.nodes.clone();
-    let scripted_ops = plan.scripts.iter().flatten().map(|planned_op| &planned_op.op);
     let mentions_node = |text: &str| plan.nodes.iter().any(|node| text.contains(node.as_str()));
     let op_mentions_node =
         |op: &Op| mentions_node(op.key()) || op.args.iter().any(|arg| mentions_node(&arg.to_string()));
     if variation_number > 0
         && !plan.settings().has_services
         && rng.random_bool(0.5)
-        && !scripted_ops.chain(&plan.setup).chain(&plan.finale).any(op_mentions_node)
+        && !plan.ops().chain(&plan.setup).any(op_mentions_node)
     {
         shuffled_nodes.shuffle(&mut rng);
     }
@@ -149,13 +146,14 @@ pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<S
 
 /// Renames the nodes throughout the plan. Node names occur in many fields, so the renaming works on the plan's JSON
 /// form.
-fn permute_nodes(plan: &mut Plan, mapping: &BTreeMap<String, String>) {
+fn permute_nodes(plan: &mut Plan, variation_number: u64) {
+    let mapping = node_permutation(plan, variation_number);
     if mapping.iter().all(|(name, new_name)| name == new_name) {
         return;
     }
     let plan_json = serde_json::to_value(&*plan).expect("plans serialize to JSON");
     // Parsing text reuses the code that reads capsules. `from_value` would add a second copy of it to the binary.
-    let renamed_json = rename_strings(plan_json, mapping).to_string();
+    let renamed_json = rename_strings(plan_json, &mapping).to_string();
     if let Ok(permuted_plan) = serde_json::from_slice::<Plan>(renamed_json.as_bytes()) {
         *plan = Plan { nodes: plan.nodes.clone(), ..permuted_plan };
     }
@@ -194,32 +192,28 @@ fn add_jitter(plan: &mut Plan, rng: &mut ChaCha8Rng) {
 
 /// Lengthens some of the gaps between the plan's events, which delays all later events.
 fn extend_gaps(plan: &mut Plan, rng: &mut ChaCha8Rng) {
-    let length_ms = plan.length_ms;
-    let fault_times = plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(length_ms)]);
-    let event_times_ms: BTreeSet<u64> =
-        fault_times.chain(plan.scripts.iter().flatten().map(|planned| planned.at_ms)).collect();
-    let event_times_ms: Vec<u64> = event_times_ms.into_iter().filter(|ms| *ms > plan.start_ms).collect();
+    let mut event_times_ms = plan.event_times_ms();
+    event_times_ms.dedup();
+    event_times_ms.retain(|ms| *ms > plan.start_ms);
     let (mut delays, probability) = (Vec::new(), *EXTEND_PROBABILITIES.choose(rng).expect("the list is not empty"));
     for from_ms in event_times_ms.choose_multiple(rng, MAX_EXTENDED_GAPS) {
         if rng.random_bool(probability) {
             delays.push((*from_ms, *EXTRA_DELAYS_MS.choose(rng).expect("the list is not empty")));
         }
     }
-    let delayed_time =
-        |ms: u64| ms + delays.iter().filter(|(from_ms, _)| *from_ms <= ms).map(|(_, delay_ms)| delay_ms).sum::<u64>();
-    for step in &mut plan.schedule {
-        let ends_ms = delayed_time(step.ends_ms().min(length_ms));
-        step.at_ms = delayed_time(step.at_ms);
-        step.lasts_ms = ends_ms.saturating_sub(step.at_ms).max(1);
-    }
-    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = delayed_time(planned.at_ms));
+    plan.retime(|ms| {
+        ms + delays.iter().filter(|(from_ms, _)| *from_ms <= ms).map(|(_, delay_ms)| delay_ms).sum::<u64>()
+    });
+    plan.schedule.iter_mut().for_each(|step| step.lasts_ms = step.lasts_ms.max(1));
     // Clients start no operation after the main phase. Extend the phase, because the response before a client's last
     // operation may now arrive later.
-    plan.length_ms = delayed_time(length_ms) + plan.deadline_ms;
+    plan.length_ms += plan.deadline_ms;
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::plan::Config;
     use crate::registry::Registry;

@@ -55,7 +55,8 @@ pub(super) fn run_removals(search: &Search<'_>) -> Result<Vec<Experiment>, Simul
     let faults = plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without));
     let has_slow_disks = !NormalDisks::of(&search.trial.case).slow_hosts(plan).is_empty();
     let changes = faults.chain(has_slow_disks.then_some((None, Change::UsualDisks)));
-    search.oracle.run_experiment_batch(changes.map(|(id, change)| (id, change, without_fault(search, id))).collect())
+    let specs: Vec<_> = changes.map(|(id, change)| (id, change, without_fault(search, id))).collect();
+    search.oracle.run_experiment_batch(&specs)
 }
 
 /// Adds to the results of [`run_removals`] as many experiments with weaker faults as the budget allows.
@@ -67,8 +68,9 @@ pub(super) fn add_weaker_faults(
         experiments.iter().filter(|experiment| !experiment.shows).filter_map(|experiment| experiment.step).collect();
     for step in search.plan().schedule.iter().filter(|step| required_fault_ids.contains(&step.id)) {
         experiments.extend(bisect_duration(search, step)?);
-        let variations = message_delivery_variations(&search.trial, step).into_iter().take(MAX_MESSAGES);
-        experiments.extend(search.oracle.run_experiment_batch(variations.collect())?);
+        let mut variations = message_delivery_variations(&search.trial, step);
+        variations.truncate(MAX_MESSAGES);
+        experiments.extend(search.oracle.run_experiment_batch(&variations)?);
     }
     Ok(experiments)
 }
@@ -101,12 +103,8 @@ fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, 
             .iter_mut()
             .filter(|other_step| other_step.id == step.id)
             .for_each(|step| step.lasts_ms = duration_ms);
-        let experiments = search.oracle.run_experiment_batch(vec![(
-            Some(step.id),
-            Change::Shorter { lasts_ms: duration_ms },
-            plan,
-        )])?;
-        let Some(experiment) = experiments.into_iter().next() else { break };
+        let spec = (Some(step.id), Change::Shorter { lasts_ms: duration_ms }, plan);
+        let Some(experiment) = search.oracle.run_experiment_batch(&[spec])?.pop() else { break };
         let (bound_ms, bound_index) = if experiment.shows { (&mut high_ms, 1) } else { (&mut low_ms, 0) };
         *bound_ms = duration_ms;
         bound_experiments[bound_index] = Some(experiment);
@@ -159,8 +157,7 @@ fn latency_ms(plan: &Plan, link: [&str; 2]) -> u64 {
 /// Returns the keys and arguments of the plan's operations. Single characters are excluded because they occur in every
 /// message.
 fn operation_terms(plan: &Plan) -> BTreeSet<&str> {
-    let operations = plan.scripts.iter().flatten().map(|planned| &planned.op);
-    operations
+    plan.scripted_ops()
         .flat_map(|op| op.key.as_deref().into_iter().chain(op.string_args()))
         .filter(|term| term.len() > 1)
         .collect()
@@ -191,10 +188,8 @@ fn with_link_blocked_later(
         fault: partition_links(delayed_links),
         ..step.clone()
     };
-    let original_step =
-        plan.schedule.iter_mut().find(|other_step| other_step.id == step.id).expect("the step belongs to the plan");
-    original_step.fault = partition_links(other_links);
-    plan.schedule.push(delayed_part);
+    plan.schedule.retain(|other_step| other_step.id != step.id);
+    plan.schedule.extend([Step { fault: partition_links(other_links), ..step.clone() }, delayed_part]);
     plan.schedule.retain(|step| !step.fault.is_noop() && step.lasts_ms > 0);
     plan.schedule.sort_by_key(|step| (step.at_ms, step.id));
     plan

@@ -110,7 +110,7 @@ pub(super) fn try_counterexamples(search: &mut Search<'_>, count: usize) -> Resu
 
     // A fault may only have widened a race, which requests in quick succession reach without it.
     let mut race = with_schedule(&focuses[0].named, &[]);
-    let first_ms = race.scripts.iter().flatten().map(|planned| planned.at_ms).min().unwrap_or(0);
+    let first_ms = race.op_starts_ms().min().unwrap_or(0);
     race.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = first_ms);
 
     let mut candidates = vec![race];
@@ -168,7 +168,7 @@ pub(super) fn try_placements(search: &mut Search<'_>, max_operations: usize) -> 
 /// Accepts the first candidate that is smaller than the current plan and reproduces the failure. Returns its index
 /// among the smaller candidates.
 pub fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Result<Option<usize>, SimulationError> {
-    let event_count = |plan: &Plan| plan.schedule.len() + all_op_positions(plan).len();
+    let event_count = |plan: &Plan| plan.schedule.len() + plan.scripted_op_count();
     let (workload, current_size) = (search.workload(), event_count(search.plan()));
     let truncated_plans = candidates.into_iter().map(|plan| truncate_plan(&plan, last_event_end_ms(&plan), workload));
     search.try_candidates(truncated_plans.filter(|plan| event_count(plan) < current_size))
@@ -176,8 +176,8 @@ pub fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> R
 
 /// Returns `plan` with only the operations in `retained_ops`.
 pub fn retain_operations(search: &Search<'_>, plan: &Plan, retained_ops: &BTreeSet<OpPosition>) -> Plan {
-    let removed_ops: Vec<OpPosition> =
-        all_op_positions(plan).into_iter().filter(|position| !retained_ops.contains(position)).collect();
+    let mut removed_ops = all_op_positions(plan);
+    removed_ops.retain(|position| !retained_ops.contains(position));
     without_operations(plan, &removed_ops, search.workload())
 }
 
@@ -190,20 +190,19 @@ pub fn with_schedule(plan: &Plan, schedule: &[&Step]) -> Plan {
 
 /// Returns the time by which every fault has healed and every operation has completed or timed out.
 pub fn last_event_end_ms(plan: &Plan) -> u64 {
-    let op_deadlines = plan.scripts.iter().flatten().map(|planned| planned.at_ms + plan.deadline_ms);
+    let op_deadlines = plan.op_starts_ms().map(|at_ms| at_ms + plan.deadline_ms);
     let end_times = plan.schedule.iter().map(Step::ends_ms).chain(op_deadlines);
     end_times.max().unwrap_or(0).clamp(plan.start_ms + 1, plan.length_ms)
 }
 
 /// Returns the faults that had an effect, sorted by their distance in time from the nearest invocation in the plan.
 pub fn faults_by_distance<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
-    let invocation_times: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
     let effects = &search.trial.results.effects;
     let is_effective = |step: &&Step| effects.iter().any(|effect| effect.step == step.id && effect.is_effective());
     let mut faults: Vec<&Step> = plan.schedule.iter().filter(is_effective).collect();
     faults.sort_by_key(|step| {
-        let distance_ms = |at_ms: &u64| step.at_ms.saturating_sub(*at_ms).max(at_ms.saturating_sub(step.ends_ms()));
-        (invocation_times.iter().map(distance_ms).min(), Reverse(step.at_ms))
+        let distance_ms = |at_ms: u64| step.at_ms.saturating_sub(at_ms).max(at_ms.saturating_sub(step.ends_ms()));
+        (plan.op_starts_ms().map(distance_ms).min(), Reverse(step.at_ms))
     });
     faults
 }

@@ -107,7 +107,7 @@ impl Size {
     pub fn from_plan(plan: &Plan) -> Size {
         Size {
             faults: plan.schedule.len(),
-            operations: plan.scripts.iter().map(Vec::len).sum::<usize>() + plan.quiet_requests().len(),
+            operations: plan.scripted_op_count() + plan.quiet_requests().len(),
             setup: plan.setup.len(),
             final_reads: plan.final_reads().len() * plan.finale_nodes.len(),
             clients: plan.scripts.len(),
@@ -283,7 +283,7 @@ impl<'a> Search<'a> {
 
     /// Returns the size of the plan without its length, which the passes that move events change in both directions.
     #[doc(hidden)]
-    pub fn item_counts(&self) -> Size {
+    pub fn size_without_length(&self) -> Size {
         Size { length: Duration::ZERO, ..Size::from_plan(self.plan()) }
     }
 

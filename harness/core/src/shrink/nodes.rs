@@ -170,9 +170,7 @@ fn remove_node_from_json(value: Value, node: &str) -> Option<Value> {
             (!remaining_entries.is_empty()).then_some(Value::Array(remaining_entries))
         }
         Value::Object(fields) => {
-            let remaining_entries =
-                fields.into_iter().map(|(name, value)| Some((name, remove_node_from_json(value, node)?)));
-            remaining_entries.collect::<Option<serde_json::Map<_, _>>>().map(Value::Object)
+            fields.into_iter().map(|(name, value)| Some((name, remove_node_from_json(value, node)?))).collect()
         }
         other => Some(other),
     }

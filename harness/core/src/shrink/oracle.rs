@@ -83,7 +83,7 @@ impl SearchProgress {
     fn record(&mut self, attempt: &Attempt, purpose: BatchPurpose) {
         self.run_count += 1;
         self.work_spent += attempt.cost;
-        if purpose == BatchPurpose::Search && attempt.failing_trial.is_some() {
+        if purpose == BatchPurpose::Search && attempt.is_failing {
             self.run_duration = attempt.duration;
         } else if purpose == BatchPurpose::Search && attempt.verdict.is_some() {
             self.rejected_digests.insert(attempt.digest);
@@ -108,10 +108,10 @@ struct Attempt {
     /// The verdict, or `None` if the programs did not start. Programs can fail to start with fewer nodes or a shorter
     /// startup time.
     verdict: Option<Overall>,
-    /// The run, if it reproduces the failure.
-    failing_trial: Option<Trial>,
-    /// The run, if it does not reproduce the failure. A batch does not keep it.
-    other_trial: Option<Trial>,
+    /// Whether the run reproduces the failure.
+    is_failing: bool,
+    /// The run. A batch keeps it only if it reproduces the failure.
+    trial: Option<Trial>,
 }
 
 /// The state that the workers of one batch share.
@@ -157,7 +157,7 @@ impl<'a> Oracle<'a> {
         candidates: impl Iterator<Item = Plan> + Send,
     ) -> Result<Option<(usize, Trial)>, SimulationError> {
         let last_attempt = self.run_batch(&mut candidates.enumerate(), BatchPurpose::Search)?.pop();
-        Ok(last_attempt.and_then(|(index, attempt)| Some((index, attempt.failing_trial?))))
+        Ok(last_attempt.and_then(|(index, attempt)| Some((index, attempt.trial?))))
     }
 
     /// Runs one candidate within the limits. Returns the run and whether it reproduces the failure.
@@ -167,8 +167,7 @@ impl<'a> Oracle<'a> {
         let attempt = self.run_candidate(case, digest)?;
         self.state().record(&attempt, BatchPurpose::Search);
         self.report_runs(0);
-        let failing_result = attempt.failing_trial.map(|trial| (trial, true));
-        Ok(failing_result.or(attempt.other_trial.map(|trial| (trial, false))))
+        Ok(attempt.trial.map(|trial| (trial, attempt.is_failing)))
     }
 
     /// Runs `case` with its own time limits, regardless of the budget. Returns the run if it reproduces the failure.
@@ -176,17 +175,16 @@ impl<'a> Oracle<'a> {
         let digest = plan_digest(&case);
         let attempt = self.run_attempt(case, digest, BatchPurpose::Search)?;
         self.state().record(&attempt, BatchPurpose::Search);
-        Ok(attempt.failing_trial)
+        Ok(attempt.trial.filter(|_| attempt.is_failing))
     }
 
     /// Runs each of the given experiments, as far as the limits allow.
-    pub(super) fn run_experiment_batch(&self, specs: Vec<ExperimentSpec>) -> Result<Vec<Experiment>, SimulationError> {
-        let (changes, plans): (Vec<_>, Vec<_>) =
-            specs.into_iter().map(|(step, change, plan)| ((step, change), plan)).unzip();
-        let attempts = self.run_batch(&mut plans.into_iter().enumerate(), BatchPurpose::Experiments)?;
+    pub(super) fn run_experiment_batch(&self, specs: &[ExperimentSpec]) -> Result<Vec<Experiment>, SimulationError> {
+        let mut plans = specs.iter().map(|(.., plan)| plan.clone()).enumerate();
+        let attempts = self.run_batch(&mut plans, BatchPurpose::Experiments)?;
         let experiments = attempts.into_iter().filter_map(|(index, attempt)| {
-            let (step, change) = changes[index].clone();
-            Some(Experiment { step, change, shows: attempt.failing_trial.is_some(), overall: attempt.verdict? })
+            let (step, ref change, _) = specs[index];
+            Some(Experiment { step, change: change.clone(), shows: attempt.is_failing, overall: attempt.verdict? })
         });
         Ok(experiments.collect())
     }
@@ -215,7 +213,7 @@ impl<'a> Oracle<'a> {
             }
             let attempt = attempt?;
             state.record(&attempt, purpose);
-            let is_reproduced = is_search && attempt.failing_trial.is_some();
+            let is_reproduced = is_search && attempt.is_failing;
             attempts.push((index, attempt));
             if is_reproduced {
                 break;
@@ -246,11 +244,11 @@ impl<'a> Oracle<'a> {
             let Ok(case) = self.case.with_plan(plan) else { continue };
             let attempt =
                 if is_search { self.run_candidate(case, digest) } else { self.run_attempt(case, digest, purpose) };
-            let attempt = attempt.map(|attempt| Attempt { other_trial: None, ..attempt });
+            let attempt =
+                attempt.map(|attempt| Attempt { trial: attempt.trial.filter(|_| attempt.is_failing), ..attempt });
             let mut batch_state = batch.lock().expect("no worker thread panicked");
             batch_state.work_spent += attempt.as_ref().map_or(0, |attempt| attempt.cost);
-            batch_state.should_stop |=
-                attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing_trial.is_some());
+            batch_state.should_stop |= attempt.as_ref().map_or(true, |attempt| is_search && attempt.is_failing);
             batch_state.results.insert(index, attempt);
             self.report_runs(batch_state.results.len());
         }
@@ -259,11 +257,13 @@ impl<'a> Oracle<'a> {
     /// Runs a candidate of the search, with the short time limits if they are in use.
     fn run_candidate(&self, case: Case, digest: [u8; 32]) -> Result<Attempt, SimulationError> {
         if let Some(shortened) = self.shortcut.and_then(|shorten| shorten(&case)) {
-            let mut attempt = self.run_attempt(shortened.case, digest, BatchPurpose::Search)?;
+            let attempt = self.run_attempt(shortened.case, digest, BatchPurpose::Search)?;
             let has_reached_limit = |trial: &Trial| wait_after_main_phase(trial) >= shortened.smallest_limit;
-            if !attempt.other_trial.as_ref().is_some_and(has_reached_limit) {
+            if attempt.is_failing {
                 // Later candidates are derived from this plan, so it must have the real limits.
-                attempt.failing_trial = attempt.failing_trial.map(|trial| Trial { case, ..trial });
+                return Ok(Attempt { trial: attempt.trial.map(|trial| Trial { case, ..trial }), ..attempt });
+            }
+            if !attempt.trial.as_ref().is_some_and(has_reached_limit) {
                 return Ok(attempt);
             }
         }
@@ -284,11 +284,14 @@ impl<'a> Oracle<'a> {
                 && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
                 && (purpose != BatchPurpose::Search || (self.guard)(trial))
         };
-        let (cost, verdict) =
-            (trial.as_ref().map_or(0, work::run_cost), trial.as_ref().map(|trial| trial.results.overall));
-        let (failing_trial, other_trial) =
-            if trial.as_ref().is_some_and(reproduces_failure) { (trial, None) } else { (None, trial) };
-        Ok(Attempt { digest, cost, duration: start_time.elapsed(), verdict, failing_trial, other_trial })
+        Ok(Attempt {
+            digest,
+            cost: trial.as_ref().map_or(0, work::run_cost),
+            verdict: trial.as_ref().map(|trial| trial.results.overall),
+            is_failing: trial.as_ref().is_some_and(reproduces_failure),
+            duration: start_time.elapsed(),
+            trial,
+        })
     }
 
     fn state(&self) -> MutexGuard<'_, SearchProgress> {

@@ -47,18 +47,18 @@ const LENGTH_UNIT_MS: u64 = 100;
 
 /// Repeats the passes until a round removes nothing or a limit is reached.
 pub(crate) fn run_until_minimal(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let mut tidy_counts = None;
+    let mut tidy_size = None;
     while !search.oracle.is_exhausted() {
         for pass in PASSES {
             pass(search)?;
         }
-        if tidy_counts == Some(search.item_counts()) {
+        if tidy_size == Some(search.size_without_length()) {
             break;
         }
 
         // The new times can make more items removable, so another round follows.
         times::tidy_up(search)?;
-        tidy_counts = Some(search.item_counts());
+        tidy_size = Some(search.size_without_length());
     }
     Ok(())
 }
@@ -95,10 +95,9 @@ pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     }
     loop {
         let plan = search.plan().clone();
-        let starts_ms: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
-        let last_start_ms = starts_ms.iter().copied().fold(plan.start_ms, u64::max);
+        let last_start_ms = plan.op_starts_ms().fold(plan.start_ms, u64::max);
         // The other passes remove the few operations of a small plan in fewer runs.
-        let min_length_ms = if starts_ms.len() > READABLE_OPERATIONS { plan.start_ms } else { last_start_ms };
+        let min_length_ms = if plan.scripted_op_count() > READABLE_OPERATIONS { plan.start_ms } else { last_start_ms };
 
         let ends_ms = [1, 2, 4, 6, 7].map(|eighths| plan.length_ms * eighths / 8).into_iter().chain([last_start_ms]);
         let lengths_ms: BTreeSet<u64> = ends_ms.map(|ms| (ms + 1).next_multiple_of(LENGTH_UNIT_MS)).collect();
@@ -194,7 +193,7 @@ pub(super) fn merge_clients(plan: &Plan, clients: &[usize]) -> Plan {
 /// The position of an operation in a plan: the index of its client, and its index in that client's script.
 pub type OpPosition = (usize, usize);
 
-/// Returns the positions of all operations, ordered by start time.
+/// Returns the positions of all operations, ordered by start time and then by position.
 pub fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
     let mut positions: Vec<OpPosition> = plan
         .scripts
@@ -202,7 +201,7 @@ pub fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
         .enumerate()
         .flat_map(|(client, script)| (0..script.len()).map(move |index| (client, index)))
         .collect();
-    positions.sort_by_key(|(client, index)| (plan.scripts[*client][*index].at_ms, *client, *index));
+    positions.sort_by_key(|(client, index)| plan.scripts[*client][*index].at_ms);
     positions
 }
 

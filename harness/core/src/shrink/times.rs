@@ -28,7 +28,7 @@ pub fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError> {
         let plan = search.plan().clone();
         // Keep the startup time of real programs. With less time, they fail in ways that are specific to a cluster that
         // has not formed yet.
-        let mut times_ms = event_times(&plan);
+        let mut times_ms = plan.event_times_ms();
         times_ms.extend((!search.trial.case.settings().needs_startup_time).then_some(0));
         times_ms.extend([plan.start_ms, plan.length_ms]);
         times_ms.sort_unstable();
@@ -43,7 +43,7 @@ pub fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError> {
 
 /// Shifts the plan's operations and faults earlier, to the start of the main phase.
 pub fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
-    let first_event_ms = event_times(plan).first().copied().unwrap_or(0);
+    let first_event_ms = plan.event_times_ms().first().copied().unwrap_or(0);
     // Shift by whole seconds, so that events keep their phase relative to a server's once-per-second tasks.
     let shift_ms = first_event_ms.saturating_sub(plan.start_ms) / GAP_UNIT_MS * GAP_UNIT_MS;
     shift_earlier(plan, first_event_ms, shift_ms, search.workload())
@@ -54,15 +54,9 @@ pub fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
 fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
     let shift_time = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
     let mut plan = plan.clone();
-    for step in &mut plan.schedule {
-        let ends_ms = shift_time(step.ends_ms().min(plan.length_ms));
-        step.at_ms = shift_time(step.at_ms);
-        step.lasts_ms = ends_ms - step.at_ms;
-    }
-    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = shift_time(planned.at_ms));
+    plan.retime(shift_time);
     plan.start_ms = shift_time(plan.start_ms);
-    let length_ms = shift_time(plan.length_ms);
-    truncate_plan(&plan, length_ms, workload)
+    truncate_plan(&plan, plan.length_ms, workload)
 }
 
 /// Resets the latencies and disks that do not matter, and moves the events apart. The quiet period is unchanged, because
@@ -82,7 +76,7 @@ pub fn tidy_up(search: &mut Search<'_>) -> Result<(), SimulationError> {
 fn space_out(search: &mut Search<'_>) -> Result<(), SimulationError> {
     for index in 0.. {
         let plan = pin_to_recorded_times(search);
-        let times_ms = event_times(&plan);
+        let times_ms = plan.event_times_ms();
         if index >= times_ms.len() || times_ms.len() > MAX_SPACED_EVENTS || times_ms[index] >= plan.length_ms {
             break;
         }
@@ -101,34 +95,19 @@ fn space_out(search: &mut Search<'_>) -> Result<(), SimulationError> {
     Ok(())
 }
 
-/// Returns the times at which the faults start and end and the operations start, in order.
-fn event_times(plan: &Plan) -> Vec<u64> {
-    let fault_times = plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(plan.length_ms)]);
-    let mut times_ms: Vec<u64> =
-        fault_times.chain(plan.scripts.iter().flatten().map(|planned| planned.at_ms)).collect();
-    times_ms.sort_unstable();
-    times_ms
-}
-
-/// Returns a plan in which entry `index` of [`event_times`] and all later events happen `delay_ms` later. Among events
-/// with the same time, faults come first.
+/// Returns a plan in which entry `index` of [`Plan::event_times_ms`] and all later events happen `delay_ms` later.
+/// Among events with the same time, faults come first.
 fn with_delay(plan: &Plan, index: usize, delay_ms: u64) -> Plan {
     let length_ms = (plan.length_ms + delay_ms).next_multiple_of(SPACINGS_MS[0]);
-    let mut earlier_times_ms = event_times(plan)[..index].to_vec();
-    let mut retime = |ms: u64| match earlier_times_ms.iter().position(|earlier_ms| *earlier_ms == ms) {
+    let mut earlier_times_ms = plan.event_times_ms()[..index].to_vec();
+
+    let mut delayed_plan = plan.clone();
+    delayed_plan.retime(|ms| match earlier_times_ms.iter().position(|earlier_ms| *earlier_ms == ms) {
         Some(position) => earlier_times_ms.remove(position),
         None if ms >= plan.length_ms => length_ms,
         None => ms + delay_ms,
-    };
-
-    let mut plan = Plan { length_ms, ..plan.clone() };
-    for step in &mut plan.schedule {
-        let ends_ms = step.ends_ms();
-        step.at_ms = retime(step.at_ms);
-        step.lasts_ms = retime(ends_ms).saturating_sub(step.at_ms);
-    }
-    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = retime(planned.at_ms));
-    plan
+    });
+    delayed_plan
 }
 
 /// Resets as many links as possible to the default latency.

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_checker::{Kind, Outcome};
+use netsplit_checker::{Event, Kind, Outcome};
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::process::Process;
@@ -20,7 +20,7 @@ use turmoil::Sim;
 use super::RunState;
 use super::progress::ProgressTracker;
 use super::readiness::wait_until_ready;
-use super::shared_history::{ClientEvent, SharedHistory};
+use super::shared_history::{self, SharedHistory};
 use crate::config::application::action_record::is_refusal;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
@@ -210,20 +210,12 @@ impl ClientTask {
     /// Performs one operation, and records its invocation and completion. Returns the error text if the system did not
     /// handle the operation. A refusal, such as "sold out", counts as handled.
     pub async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
-        let invocation = ClientEvent {
-            process_id: self.process_id,
-            node,
-            kind: Kind::Invoke,
-            f: &op.f.as_str().into(),
-            key: op.key_value(),
-            value: self.client.invocation_value(op),
-            error: None,
-        };
-        let invocation_index = self.history_writer.next_index();
-        self.history_writer.record_client_event(invocation.clone());
+        let process_id = self.process_id;
+        let invocation = shared_history::invocation(process_id, node.clone(), op, self.client.invocation_value(op));
+        let invocation_index = self.history_writer.record_client_event(invocation.clone());
 
         let parents = Parents::of_operation(invocation_index as u64);
-        parents.in_scope(|| log_event(&invocation));
+        parents.in_scope(|| log_event(process_id, node, &invocation));
         let result = parents.scope(pin!(self.client.invoke(node, op))).await;
 
         // A client that fails over gets its response from another node.
@@ -252,20 +244,20 @@ impl ClientTask {
             Some(error) if !is_refusal(&value) => Err(error.clone()),
             _ => Ok(()),
         };
-        let completion = ClientEvent { node, kind, value, error, ..invocation };
-        parents.in_scope(|| log_event(&completion));
+        let completion = Event { node: Some(node.clone()), kind, value, error: error.map(Arc::from), ..invocation };
+        parents.in_scope(|| log_event(process_id, node, &completion));
         self.history_writer.record_client_event(completion);
         status
     }
 }
 
 /// Writes an invocation or a completion to the debug log.
-fn log_event(event: &ClientEvent<'_>) {
+fn log_event(process_id: u64, node: &str, Event { kind, f, key, value, error, .. }: &Event) {
     if !tracing::enabled!(tracing::Level::DEBUG) {
         return;
     }
 
-    let ClientEvent { process_id, node, kind, f, key, value, error } = event;
+    let error = error.as_deref();
     let kind = format!("{kind:?}").to_lowercase();
     log::with_host(CLIENTS, || tracing::debug!(process = process_id, %node, %key, %value, error, "{kind} {f}"));
 }

@@ -75,6 +75,6 @@ impl WaitingFault {
 
         connections.sort_by_key(|connection| Reverse(connection.last_used_at));
         let position = (index as usize).checked_rem(connections.len());
-        position.map(|position| connections.swap_remove(position)).into_iter().collect()
+        Vec::from_iter(position.map(|position| connections.swap_remove(position)))
     }
 }

@@ -6,12 +6,11 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use netsplit_checker::{History, Kind, Outcome, Value};
+use netsplit_checker::{Event, History, Kind, Outcome, Value};
+use netsplit_nemesis::Cluster;
 use netsplit_nemesis::inject::{FaultImpacts, Injector, Machine, Machines};
-use netsplit_nemesis::{Cluster, Schedule};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_workloads::{Op, outcome};
@@ -22,7 +21,7 @@ use crate::recording::EarlyTermination;
 use crate::registry::{Registry, UnknownNameError};
 use crate::simulate::fault_queue::{FaultQueue, apply_due_faults};
 use crate::simulate::panics;
-use crate::simulate::shared_history::{ClientEvent, SharedHistory};
+use crate::simulate::shared_history::{self, SharedHistory};
 
 /// The fault families that turmoil supports natively.
 const SUPPORTED_FAMILIES: &[&str] = &["none", "partition", "one-way", "flapping", "crash"];
@@ -76,7 +75,16 @@ pub fn drive(
 ) -> Result<DriveOutcome, DriveError> {
     let cluster =
         Cluster { nodes: config.hosts.iter().map(|&host| host.to_owned()).collect(), redis: None, leads: false };
-    let schedule = build_schedule(seed, config, &cluster, registry)?;
+
+    let nemeses = registry.parse_nemesis_list(config.nemesis)?;
+    let is_supported =
+        |families: &[&str]| !families.is_empty() && families.iter().all(|family| SUPPORTED_FAMILIES.contains(family));
+    if let Some(nemesis) = nemeses.iter().find(|nemesis| !is_supported(nemesis.families)) {
+        return Err(DriveError::Refused(nemesis.name));
+    }
+    let nemeses: Vec<_> = nemeses.into_iter().map(|nemesis| (nemesis, 1000)).collect();
+    let schedule = crate::plan::faults::generate_schedule(seed, &nemeses, &cluster, config.length, None);
+
     let writer = HistoryWriter::default();
     let history_writer = writer.shared_history.clone();
     let result = panics::catch(|| {
@@ -107,29 +115,8 @@ pub fn drive(
     });
     let history = history_writer.take();
     let last_event_time = history.events.last().map_or(Duration::ZERO, |event| event.time);
-    Ok(match result {
-        Ok(simulated_duration) => DriveOutcome { history, simulated: simulated_duration, panicked: None },
-        Err(early_termination) => {
-            DriveOutcome { history, simulated: last_event_time, panicked: Some(early_termination) }
-        }
-    })
-}
-
-fn build_schedule(
-    seed: u64,
-    config: &FaultConfig<'_>,
-    cluster: &Cluster,
-    registry: &Registry,
-) -> Result<Schedule, DriveError> {
-    let nemeses = registry.parse_nemesis_list(config.nemesis)?;
-    let unsupported_nemesis = nemeses.iter().find(|nemesis| {
-        nemesis.families.is_empty() || nemesis.families.iter().any(|family| !SUPPORTED_FAMILIES.contains(family))
-    });
-    if let Some(nemesis) = unsupported_nemesis {
-        return Err(DriveError::Refused(nemesis.name));
-    }
-    let nemeses: Vec<_> = nemeses.into_iter().map(|nemesis| (nemesis, 1000)).collect();
-    Ok(crate::plan::faults::generate_schedule(seed, &nemeses, cluster, config.length, None))
+    let simulated = result.as_ref().copied().unwrap_or(last_event_time);
+    Ok(DriveOutcome { history, simulated, panicked: result.err() })
 }
 
 /// Hosts without a simulated disk, clock or pause gate.
@@ -196,30 +183,22 @@ impl Client {
         op: &Op,
         call: impl Future<Output = Result<Value, CallError>>,
     ) -> Result<Value, CallError> {
-        let (host, op_name): (Arc<str>, Arc<str>) = (host.into(), op.f.as_str().into());
-        let record_event = |process, kind, value, error| {
-            self.writer.shared_history.record_client_event(ClientEvent {
-                process_id: process,
-                node: &host,
-                kind,
-                f: &op_name,
-                key: op.key_value(),
-                value,
-                error,
-            });
-        };
-        record_event(self.process_id, Kind::Invoke, op.value(), None);
+        let history = &self.writer.shared_history;
+        let invocation = shared_history::invocation(self.process_id, host.into(), op, op.value());
+        history.record_client_event(invocation.clone());
+
         let result = call.await;
-        let error = result.as_ref().err().map(ToString::to_string);
-        match outcome(&result, false) {
-            Outcome::Ok(value) => record_event(self.process_id, Kind::Ok, value.clone(), None),
-            Outcome::Fail => record_event(self.process_id, Kind::Fail, op.value(), error),
+        let (kind, value) = match outcome(&result, false) {
+            Outcome::Ok(value) => (Kind::Ok, value.clone()),
+            Outcome::Fail => (Kind::Fail, op.value()),
             Outcome::Info => {
-                record_event(self.process_id, Kind::Info, op.value(), error);
                 // The operation may still take effect at any time, so this process ID must not be reused.
                 self.process_id = self.writer.next_process_id();
+                (Kind::Info, op.value())
             }
-        }
+        };
+        let error = result.as_ref().err().map(|error| error.to_string().into());
+        history.record_client_event(Event { kind, value, error, ..invocation });
         result
     }
 }

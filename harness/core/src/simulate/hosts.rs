@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
 use netsplit_nemesis::{Fault, Step};
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
@@ -17,7 +18,7 @@ use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
-use netsplit_runtime::redis::host;
+use netsplit_runtime::redis::{EmbeddedRedis, host};
 use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
@@ -26,7 +27,6 @@ use super::legacy;
 use super::supervisor::Supervisor;
 use crate::plan::case::Case;
 use crate::recording::log;
-use crate::simulate::redis_kind::Redis;
 
 /// The secret that the nodes of a run share.
 const CLUSTER_SECRET: &str = "netsplit";
@@ -36,7 +36,6 @@ const CLUSTER_SECRET: &str = "netsplit";
 pub struct Hosts {
     /// The disk, the clock and the pause gate of each host.
     pub machines: BTreeMap<String, Machine>,
-    redis: Redis,
     pub(super) link_conditions: LinkConditions,
     connection_faults: ConnectionFaults,
     /// The effects of the actions that have started since the last poll.
@@ -51,18 +50,10 @@ pub struct Hosts {
 
 impl Hosts {
     pub(super) fn new(case: &Case) -> Hosts {
-        let redis = Redis::new(case);
-
         let mut machines = BTreeMap::new();
         for host in case.cluster().hosts() {
-            // In a system without Redis, a host with that name is an ordinary node.
-            let disk = if host == REDIS_HOST && case.system.redis.is_some() {
-                redis.disk.clone()
-            } else {
-                SimulatedDisk::with_sync_latency(case.sync_latency(&host))
-            };
             let machine = Machine {
-                disk,
+                disk: SimulatedDisk::with_sync_latency(case.sync_latency(&host)),
                 // Unlike turmoil's clock, this time source also works between two steps.
                 clock: Clock::from_time_source(|| START_TIME + Process::current_time().unwrap_or_else(log::now)),
                 pause_gate: PauseGate::for_host(&host),
@@ -73,7 +64,6 @@ impl Hosts {
 
         Hosts {
             machines,
-            redis,
             link_conditions: legacy::with_kernels(LinkConditions::without_faults(case.seed), case),
             connection_faults: ConnectionFaults::default(),
             started_actions: Vec::new(),
@@ -133,17 +123,24 @@ impl Hosts {
         });
     }
 
-    /// Registers the simulated Redis, if the system uses Redis.
+    /// Registers the simulated Redis, if the system uses Redis. Each start loads the append-only file from its disk.
     pub fn start_redis(&self, sim: &mut Sim<'_>, case: &Case) {
         let Some(fsync) = case.system.redis else { return };
         let net = self.net(REDIS_HOST);
-        let hosts = self.clone();
+        let monitor = self.monitor.clone();
+        let machine = self.machines[REDIS_HOST].clone();
+        let has_expiry = case.has(Behavior::RedisExpiry);
 
         self.start_process(sim, REDIS_HOST, move || {
             let net = net.clone();
-            let hosts = hosts.clone();
-            let clock = hosts.machines[REDIS_HOST].clock.clone();
-            Box::pin(async move { host::serve(net, hosts.redis.start(&hosts.monitor, clock)?, fsync).await })
+            let monitor = monitor.clone();
+            let Machine { disk, clock, .. } = machine.clone();
+            Box::pin(async move {
+                let redis = EmbeddedRedis::load_with_policy(disk.disk(), fsync.torn_transaction_policy())?
+                    .with_clock(clock)
+                    .with_monitor(&monitor, &REDIS_HOST.into());
+                host::serve(net, if has_expiry { redis } else { redis.with_legacy_commands() }, fsync).await
+            })
         });
     }
 

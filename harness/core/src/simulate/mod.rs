@@ -12,7 +12,7 @@
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `watchdog` | Ends a run in which a task never yields |
 //! | `panics` | Catches panics in node code and reports them as findings |
-//! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
+//! | [`redis_kind`], [`redis_server`] | A former name of the error of a run, and the version of the real Redis |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 //! | `legacy` | The parameters and the TCP that only older plans use |
 
@@ -43,7 +43,7 @@ use netsplit_runtime::causes::MessageId;
 use netsplit_runtime::node::NodeError;
 use turmoil::Sim;
 
-use crate::deployment::{Simulated, Slot};
+use crate::deployment::Slot;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
 pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log};
@@ -53,48 +53,34 @@ use main_loop::Driver;
 pub use state::RunState;
 use watchdog::Watch;
 
-/// Executes cases.
-pub trait Simulator: Sync {
-    /// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another
-    /// thread sets `cancel_flag`.
-    fn record(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun>;
-}
+/// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another
+/// thread sets the flag.
+type Simulator = dyn Fn(&Case, &AtomicBool) -> Result<Recording, UnfinishedRun> + Sync;
 
-impl Simulator for Simulated {
-    fn record(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
-        Ok(record(case, mode, cancel_flag))
-    }
-}
+/// The simulator for real programs, which always records everything.
+pub static SIMULATOR: Slot<Simulator> = Slot::empty();
 
-/// The simulator for real programs, which records everything in every mode.
-pub static SIMULATOR: Slot<dyn Simulator> = Slot::empty();
-
-fn simulator(case: &Case) -> &'static dyn Simulator {
-    SIMULATOR.select(case.has_real_programs(), &Simulated)
+fn execute(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+    if case.has_real_programs() { SIMULATOR.get()(case, cancel_flag) } else { Ok(record(case, mode, cancel_flag)) }
 }
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
-    simulator(case).record(case, Mode::Full, &AtomicBool::new(false)).map_err(|unfinished_run| unfinished_run.reason)
+    execute(case, Mode::Full, &AtomicBool::new(false)).map_err(|run| run.reason)
 }
 
 /// Like [`run`], but may record only an *outline*: the history, the log of messages, and the hashes of their contents.
 ///
 /// That is enough for the verdict and the capsule. Only the report of a failure needs the rest, and a replay provides it.
 pub(crate) fn run_outline(case: &Case) -> Result<Recording, UnfinishedRun> {
-    simulator(case).record(case, Mode::Outline, &AtomicBool::new(false))
+    execute(case, Mode::Outline, &AtomicBool::new(false))
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
 #[doc(hidden)]
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
-    let recording =
-        simulator(case).record(case, Mode::Full, cancel_flag).map_err(|unfinished_run| unfinished_run.reason)?;
-
-    if cancel_flag.load(Ordering::Relaxed) {
-        return Ok(None);
-    }
-    Ok(Some(recording))
+    let recording = execute(case, Mode::Full, cancel_flag).map_err(|run| run.reason)?;
+    Ok(if cancel_flag.load(Ordering::Relaxed) { None } else { Some(recording) })
 }
 
 /// Repeats the run of a simulated system, but never lets the network take `message`. This tests a recorded cause.
@@ -117,7 +103,7 @@ fn run_thread() -> std::thread::Builder {
 
 /// What a simulation records or changes.
 #[derive(Clone, Copy)]
-pub enum Mode {
+enum Mode {
     /// Records everything.
     Full,
     /// Omits what only the report of a failure needs.

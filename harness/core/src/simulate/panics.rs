@@ -41,18 +41,16 @@ pub fn catch<T>(body: impl FnOnce() -> Result<T, String>) -> Result<T, EarlyTerm
     IS_CAPTURING.set(true);
     let result = catch_unwind(AssertUnwindSafe(body));
     IS_CAPTURING.set(false);
-    let first_panic = FIRST_PANIC.take();
-    let aborted_with = |message: String| EarlyTermination {
-        message,
-        location: "no panic".into(),
-        backtrace: String::new(),
-        end: EarlyEnd::CutOff,
-    };
-    match result {
-        Ok(Ok(value)) => first_panic.map_or(Ok(value), Err),
-        Ok(Err(message)) => Err(first_panic.unwrap_or_else(|| aborted_with(message))),
-        Err(_) => Err(first_panic.unwrap_or_else(|| aborted_with("a panic without a message".into()))),
+
+    if let Some(panic) = FIRST_PANIC.take() {
+        return Err(panic);
     }
+    result.unwrap_or_else(|_| Err("a panic without a message".into())).map_err(cut_off)
+}
+
+/// Returns the end of a run that was aborted without a panic.
+pub(super) fn cut_off(message: String) -> EarlyTermination {
+    EarlyTermination { message, location: "no panic".into(), backtrace: String::new(), end: EarlyEnd::CutOff }
 }
 
 /// Installs a process-wide panic hook that stores the first panic of a capturing thread. Panics on other threads go to

@@ -9,6 +9,7 @@ use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
 use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::net::message_log;
+use netsplit_workloads::Op;
 
 use crate::plan::Plan;
 use crate::recording::Exit;
@@ -26,17 +27,19 @@ pub struct SharedHistory {
     active_faults: Arc<Mutex<BTreeMap<u32, String>>>,
 }
 
-/// A client event without its index and time, which are assigned when the event is recorded.
-#[derive(Clone)]
-pub(crate) struct ClientEvent<'a> {
-    pub(crate) process_id: u64,
-    pub(crate) node: &'a Arc<str>,
-    pub(crate) kind: Kind,
-    /// The name of the operation, such as `read` or `write`.
-    pub(crate) f: &'a Arc<str>,
-    pub(crate) key: Value,
-    pub(crate) value: Value,
-    pub(crate) error: Option<String>,
+/// Returns the invocation of `op` on `node`. Its index and its time are assigned when it is recorded.
+pub(super) fn invocation(process_id: u64, node: Arc<str>, op: &Op, value: Value) -> Event {
+    Event {
+        index: 0,
+        time: Duration::ZERO,
+        process: Actor::Process(process_id),
+        node: Some(node),
+        kind: Kind::Invoke,
+        f: op.f.as_str().into(),
+        key: op.key_value(),
+        value,
+        error: None,
+    }
 }
 
 impl SharedHistory {
@@ -45,24 +48,9 @@ impl SharedHistory {
         SharedHistory { lists_fault_hosts: allows_loss && plan.has(Behavior::Evidence), ..SharedHistory::default() }
     }
 
-    /// Records a client's invocation or completion at the current time.
-    pub(crate) fn record_client_event(&self, event: ClientEvent<'_>) {
-        self.append(Event {
-            index: 0,
-            time: message_log::now(),
-            process: Actor::Process(event.process_id),
-            node: Some(event.node.clone()),
-            kind: event.kind,
-            f: event.f.clone(),
-            key: event.key,
-            value: event.value,
-            error: event.error.map(Arc::from),
-        });
-    }
-
-    /// Returns the index that the next event will get.
-    pub(crate) fn next_index(&self) -> usize {
-        self.lock().events.len()
+    /// Records a client's invocation or completion at the current time, and returns its index.
+    pub(crate) fn record_client_event(&self, event: Event) -> usize {
+        self.append(Event { time: message_log::now(), ..event })
     }
 
     /// Changes the node of a recorded invocation to the node that completed the operation, after other nodes had
@@ -74,14 +62,9 @@ impl SharedHistory {
     /// Records the start or the end of a fault, with its target hosts.
     pub(crate) fn record_fault(&self, time: Duration, step: &Step, hosts: &[String], is_start: bool) {
         let family = step.fault.family();
-        let event_name = if is_start { family.into() } else { format!("heal-{family}").into() };
-        self.record_info(
-            "nemesis",
-            time,
-            None,
-            event_name,
-            Value::text(format!("{}: {}", step.id, step.fault.describe(hosts))),
-        );
+        let event_name = if is_start { family.to_owned() } else { format!("heal-{family}") };
+        let description = step.fault.describe(hosts);
+        self.record_info("nemesis", time, None, &event_name, Value::text(format!("{}: {description}", step.id)));
         if self.lists_fault_hosts
             && let Some(event) = self.lock().events.last_mut()
         {
@@ -89,7 +72,7 @@ impl SharedHistory {
         }
         let mut active_faults = self.active_faults.lock().expect("the mutex is not poisoned");
         if is_start {
-            active_faults.insert(step.id, step.fault.describe(hosts));
+            active_faults.insert(step.id, description);
         } else {
             active_faults.remove(&step.id);
         }
@@ -106,7 +89,7 @@ impl SharedHistory {
             "nemesis",
             time,
             Some(node),
-            "dead".into(),
+            "dead",
             Value::text(format!("{node} is dead and does not come back")),
         );
     }
@@ -117,7 +100,7 @@ impl SharedHistory {
             "supervisor",
             time,
             Some(&exit.host),
-            EXIT_EVENT.into(),
+            EXIT_EVENT,
             Value::text(format!("{}: {}", exit.host, exit.reason)),
         );
     }
@@ -130,17 +113,17 @@ impl SharedHistory {
 
     /// Records an event at the current time that belongs to no client, so that consistency checkers ignore it.
     pub fn record_observation(&self, actor: &str, name: &str, value: Value) {
-        self.record_info(actor, message_log::now(), None, name.into(), value);
+        self.record_info(actor, message_log::now(), None, name, value);
     }
 
-    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: Arc<str>, value: Value) {
+    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: &str, value: Value) {
         self.append(Event {
             index: 0,
             time,
             process: Actor::Other(actor.into()),
             node: node.map(Arc::from),
             kind: Kind::Info,
-            f: event_name,
+            f: event_name.into(),
             key: Value::Nil,
             value,
             error: None,
@@ -157,10 +140,11 @@ impl SharedHistory {
         std::mem::take(&mut self.lock())
     }
 
-    fn append(&self, mut event: Event) {
-        let mut history = self.lock();
-        event.index = history.events.len() as u64;
-        history.events.push(event);
+    fn append(&self, event: Event) -> usize {
+        let events = &mut self.lock().events;
+        let index = events.len();
+        events.push(Event { index: index as u64, ..event });
+        index
     }
 
     fn lock(&self) -> MutexGuard<'_, History> {

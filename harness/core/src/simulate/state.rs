@@ -1,6 +1,5 @@
 //! The state of a run in progress, from the creation of its hosts to its recording.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -13,7 +12,6 @@ use super::main_loop::{Driver, run_main_loop};
 use super::progress::ProgressTracker;
 use super::shared_history::SharedHistory;
 use super::{build_sim, dependencies, panics, set_latencies};
-use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::log::{self, Log};
 use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
@@ -69,7 +67,8 @@ impl RunState {
             let machines = driver.start(&mut sim, self);
             set_latencies(&sim, case);
 
-            let injector = Injector::new(case.cluster(), link_latencies_ms(case), machines, self.impacts.clone());
+            let latencies_ms = case.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms)).collect();
+            let injector = Injector::new(case.cluster(), latencies_ms, machines, self.impacts.clone());
             let end = run_main_loop(&mut sim, self, injector, driver, cancel_flag);
 
             // Dropping a runtime waits for its blocking jobs.
@@ -87,19 +86,19 @@ impl RunState {
         let Hosts { recorder, monitor, supervisor, link_conditions, .. } = &self.hosts;
 
         let (message_log, mut contents) = recorder.take_with_contents();
-        contents.annotations = monitor.take_annotations();
+        let mut annotations = monitor.take_annotations();
         let marks = self.case.registry.hooks(self.case.system).marks.iter();
-        contents.annotations.marks = marks.map(|mark| (*mark, contents.annotations.marks.contains_key(mark))).collect();
-        contents.annotations.causes.messages = recorder.causes.take_messages();
-        contents.annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
-        contents.annotations.causes.blockages = link_conditions.take_blockages();
-        contents.annotations.causes.lost_segments = link_conditions.take_lost_segments();
+        annotations.marks = marks.map(|mark| (*mark, annotations.marks.contains_key(mark))).collect();
+        annotations.causes.messages = recorder.causes.take_messages();
+        annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
+        annotations.causes.blockages = link_conditions.take_blockages();
+        annotations.causes.lost_segments = link_conditions.take_lost_segments();
         let errors = failures::ERRORS.take();
-        contents.annotations.errors = errors.kinds;
-        contents.annotations.failure_reasons = errors.reasons;
+        annotations.errors = errors.kinds;
+        annotations.failure_reasons = errors.reasons;
         let disks = self.hosts.disks().into_iter();
-        contents.annotations.storage.disk_writes =
-            disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
+        annotations.storage.disk_writes = disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
+        contents.annotations = annotations;
 
         let mut recording = Recording {
             history: self.history.take(),
@@ -115,8 +114,8 @@ impl RunState {
 
         match end {
             Ok(duration) => {
-                let stuck = self.progress.stuck_nodes(&self.case);
-                recording.stuck = add_exit_reasons(stuck, &recording.exits, self.case.length_ms, stopped_hosts);
+                recording.stuck = self.progress.stuck_nodes(&self.case);
+                add_exit_reasons(&mut recording.stuck, &recording.exits, self.case.length_ms, stopped_hosts);
                 recording.simulated = duration;
             }
             // No node counts as stuck, because the run ended before the final reads could show a recovery.
@@ -132,14 +131,9 @@ impl RunState {
 
 /// Extends the reason of each stuck node if its process, or the Redis process, has exited since the faults were healed.
 /// The exit of a host in `stopped_hosts`, which is never restarted, counts at any time.
-fn add_exit_reasons(
-    mut stuck: Vec<StuckNode>,
-    exits: &[Exit],
-    healed_ms: u64,
-    stopped_hosts: &[String],
-) -> Vec<StuckNode> {
+fn add_exit_reasons(stuck: &mut [StuckNode], exits: &[Exit], healed_ms: u64, stopped_hosts: &[String]) {
     let final_exit = exits.iter().rfind(|exit| stopped_hosts.contains(&exit.host));
-    for stuck in &mut stuck {
+    for stuck in stuck {
         if let Some(Exit { host, reason, .. }) = final_exit {
             stuck.reason = format!("{}. {host} has exited: {reason}", stuck.reason);
             continue;
@@ -155,9 +149,4 @@ fn add_exit_reasons(
             );
         }
     }
-    stuck
-}
-
-fn link_latencies_ms(plan: &Plan) -> BTreeMap<(String, String), u64> {
-    plan.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms)).collect()
 }

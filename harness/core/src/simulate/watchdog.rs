@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
-use super::run_thread;
+use super::{panics, run_thread};
 use crate::plan::to_millis;
-use crate::recording::{EarlyEnd, EarlyTermination};
+use crate::recording::EarlyTermination;
 
 /// The real time that one step may take. Real programs have the same limit between two system calls.
 pub(super) const MAX_STEP_TIME: Duration = Duration::from_secs(20);
@@ -71,11 +71,10 @@ pub(super) fn watch<T: Send + 'static>(
 }
 
 fn describe_stall(at_ms: u64, max_step_time: Duration) -> EarlyTermination {
-    let message = format!(
+    panics::cut_off(format!(
         "a task never yields: simulated time stayed at {at_ms} ms for {max_step_time:?} of real time. Look for a blocking \
          call, or for a loop that awaits neither a timer nor a message"
-    );
-    EarlyTermination { message, location: "no panic".into(), backtrace: String::new(), end: EarlyEnd::CutOff }
+    ))
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::faults::PLANNER;
 use netsplit_core::regressions::PROJECTS;
 use netsplit_core::shrink::PASSES;
-use netsplit_core::simulate::{Mode, Recording, SIMULATOR, Simulator, UnfinishedRun, on_run_thread};
+use netsplit_core::simulate::{Recording, SIMULATOR, UnfinishedRun, on_run_thread};
 use netsplit_diagnosis::sources::{ProgramSources, history_checks};
 use netsplit_programs::node_kinds::{self, ProgramSupportImpl};
 use netsplit_programs::servers::BUILT_IN_CLUSTERS;
@@ -29,7 +29,7 @@ inventory::submit! {
 fn fill_slots() {
     NODE_KINDS.fill(&node_kinds::for_cluster);
     PLANNER.fill(&plan::ProgramPlanner);
-    SIMULATOR.fill(&RealPrograms);
+    SIMULATOR.fill(&simulate);
     JUDGE.fill(&RealPrograms);
     PASSES.fill(&shrink::run_until_confirmed);
     CHECKOUT.fill(&project::LocalCheckout);
@@ -39,10 +39,8 @@ fn fill_slots() {
 /// Runs and judges the cases in which at least one host is a real program.
 struct RealPrograms;
 
-impl Simulator for RealPrograms {
-    fn record(&self, case: &Case, _: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
-        on_run_thread(|| record(case, Purpose::Test, &DebugOptions::default(), cancel_flag)).result
-    }
+fn simulate(case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+    on_run_thread(|| record(case, Purpose::Test, &DebugOptions::default(), cancel_flag)).result
 }
 
 impl Judge for RealPrograms {

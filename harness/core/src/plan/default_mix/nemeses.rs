@@ -113,6 +113,7 @@ pub(super) fn server_nemeses(system: &System, visit_index: u64) -> String {
 pub(super) struct FaultScope<'a> {
     registry: &'a Registry,
     system: &'a System,
+    required: &'static [Nemesis],
     /// The claim to which the run keeps, if that claim holds under crashes but not under partitions.
     crash_claim: Option<&'static Claim>,
 }
@@ -120,9 +121,15 @@ pub(super) struct FaultScope<'a> {
 impl<'a> FaultScope<'a> {
     /// A system can claim more under crashes alone than under partitions. `prefers_crashes` chooses that claim.
     pub(super) fn new(registry: &'a Registry, system: &'a System, prefers_crashes: bool) -> FaultScope<'a> {
-        let gets_partitions = tolerates_all(system, required_faults(registry, system), [PARTITION].iter());
+        let required = required_faults(registry, system);
+        let gets_partitions = tolerates_all(system, required, [PARTITION].iter());
         let crash_claim = system.claim_under(CRASH.families).filter(|claim| !claim.covers(PARTITION.name));
-        FaultScope { registry, system, crash_claim: crash_claim.filter(|_| !gets_partitions || prefers_crashes) }
+        FaultScope {
+            registry,
+            system,
+            required,
+            crash_claim: crash_claim.filter(|_| !gets_partitions || prefers_crashes),
+        }
     }
 
     /// Returns the main faults of `seed`, given that the workloads repeat after `workload_count` seeds.
@@ -139,13 +146,13 @@ impl<'a> FaultScope<'a> {
     /// Joins the names of the nemeses that the run may have.
     pub(super) fn join_allowed(&self, nemeses: &[&Nemesis]) -> String {
         let allowed = nemeses.iter().copied().filter(|nemesis| self.allows(nemesis));
-        join_tolerated_nemeses(self.system, required_faults(self.registry, self.system), allowed)
+        join_tolerated_nemeses(self.system, self.required, allowed)
     }
 
     fn allows(&self, nemesis: &Nemesis) -> bool {
         let is_in_scope = |family| self.crash_claim.is_none_or(|claim| claim.covers(family));
         nemesis.families.iter().all(|family| is_mixed_by_default(self.registry, family) && is_in_scope(family))
-            && tolerates_all(self.system, required_faults(self.registry, self.system), [nemesis].into_iter())
+            && tolerates_all(self.system, self.required, [nemesis].into_iter())
     }
 }
 
@@ -185,7 +192,9 @@ pub(super) fn join_tolerated_nemeses<'n>(
     if chosen.iter().all(|nemesis| nemesis.families.is_empty()) {
         let is_claimed = |nemesis: &Nemesis| system.claim_under(nemesis.families).is_some();
         if required.is_empty() || required.iter().any(is_claimed) {
-            return swarm_or_none(system).to_owned();
+            // The system may claim no fault that a swarm could have.
+            let claims_no_fault = system.claims.iter().flat_map(|claim| claim.under).all(|family| *family == NONE.name);
+            return if claims_no_fault { NONE.name } else { SWARM.name }.to_owned();
         }
         chosen = required.iter().collect();
     }
@@ -201,12 +210,6 @@ pub(super) fn tolerates_all<'n>(
     let families = nemeses.flat_map(|nemesis| nemesis.families.iter().copied());
     let families: Vec<&str> = families.filter(|family| !has_family(required, family)).collect();
     system.claim_under(&families).is_some()
-}
-
-/// Returns the name of the swarm, unless the system claims no fault that a swarm could have.
-fn swarm_or_none(system: &System) -> &'static str {
-    let mut families = system.claims.iter().flat_map(|claim| claim.under);
-    if families.all(|family| *family == NONE.name) { NONE.name } else { SWARM.name }
 }
 
 pub(super) fn has_family<'n>(faults: impl IntoIterator<Item = &'n Nemesis>, family: &str) -> bool {

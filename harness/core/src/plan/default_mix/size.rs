@@ -34,10 +34,9 @@ pub fn example_duration(registry: &Registry, system: &str, seed: u64) -> Option<
 /// `quorum:r=2:w=4` does not. Seed 0 has the default size.
 pub fn example_nodes(registry: &Registry, system: &str, seed: u64) -> Option<usize> {
     let variant = registry.variant(system, None).ok().filter(|_| is_example(registry, system))?;
-    let thresholds = &registry.hooks(variant.system).thresholds;
-    let is_threshold = |name| thresholds.iter().any(|threshold| threshold.parameter.name == name);
+    let hooks = registry.hooks(variant.system);
     let mut parameters = variant.parameters.0.iter();
-    let has_count = parameters.any(|(name, value)| matches!(value, Value::Count(_)) && !is_threshold(*name));
+    let has_count = parameters.any(|(name, value)| matches!(value, Value::Count(_)) && !hooks.has_threshold(name));
     let keeps_claims = |count| {
         registry.variant(system, Some(count)).is_ok_and(|resized| resized.system.claims == variant.system.claims)
     };

@@ -41,23 +41,13 @@ impl WorkloadTurn {
 
         let count_slots = |slots: &[&Workload]| slots.iter().filter(|workload| workload.name == name).count() as u64;
         let visit_index = seed / cycle_length * count_slots(&rotation) + count_slots(&rotation[..slot]);
-        WorkloadTurn {
-            name: substitute_extended_workload(registry, system, &name, visit_index),
-            visit_index,
-            cycle_length,
-        }
-    }
-}
 
-/// Returns the extended version of the workload `name` if it is due on this visit and the system supports it. Otherwise
-/// returns `name`.
-fn substitute_extended_workload(registry: &Registry, system: &System, name: &str, visit_index: u64) -> String {
-    let is_due = |(base_workload, extended_workload, due_visit): &&(Workload, Workload, u64)| {
-        base_workload.name == name
-            && visit_index % 3 == *due_visit
-            && registry.check_supported(extended_workload, system).is_ok()
-    };
-    EXTENDED_WORKLOADS.iter().find(is_due).map_or(name, |(_, extended_workload, _)| extended_workload.name).to_owned()
+        let is_due = |(base, extended, due_visit): &&(Workload, Workload, u64)| {
+            base.name == name && visit_index % 3 == *due_visit && registry.check_supported(extended, system).is_ok()
+        };
+        let name = EXTENDED_WORKLOADS.iter().find(is_due).map_or(&*name, |(_, extended, _)| extended.name).to_owned();
+        WorkloadTurn { name, visit_index, cycle_length }
+    }
 }
 
 /// Each entry lists a base workload, its extended version with additional operations, and the visit (modulo 3) on which
@@ -98,13 +88,7 @@ fn alternate_transactions(workloads: Vec<&'static Workload>) -> Vec<&'static Wor
     if txn_workloads.is_empty() || other_workloads.is_empty() {
         return workloads;
     }
-    txn_workloads
-        .iter()
-        .copied()
-        .cycle()
-        .zip(other_workloads)
-        .flat_map(|(txn_workload, other_workload)| [txn_workload, other_workload])
-        .collect()
+    txn_workloads.iter().copied().cycle().zip(other_workloads).flat_map(<[_; 2]>::from).collect()
 }
 
 /// Reorders a rotation, so that a short range of seeds samples all of its parts. Related workloads are listed
@@ -123,10 +107,7 @@ const EXCLUDED_FROM_ROTATION: [&str; 3] = [set_rmw::SET_RMW.name, COUNTER_RETARG
 /// Returns the workloads in the rotation: those that the system supports, that a correct implementation passes, and
 /// that exercise their target behavior often enough.
 pub fn rotated_workloads(registry: &Registry, system: &System) -> Vec<&'static Workload> {
-    let is_included = |workload: &&&Workload| {
-        registry.check_supported(workload, system).is_ok() && !EXCLUDED_FROM_ROTATION.contains(&workload.name)
-    };
-    registry.workloads().iter().filter(is_included).copied().collect()
+    registry.supported_workloads(system).filter(|workload| !EXCLUDED_FROM_ROTATION.contains(&workload.name)).collect()
 }
 
 /// Returns whether a pass of `workload` confirms `model`. A preset runs all workloads under its own model.

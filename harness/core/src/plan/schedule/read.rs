@@ -8,11 +8,12 @@ use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, CutKind, Fault, Step};
 use serde_json::{Map, Value, json};
 use toml::Spanned;
-use toml::de::{DeString, DeTable, DeValue};
+use toml::de::{DeTable, DeValue};
 
 use super::kinds::{fault_kinds, fields_of_kind, is_field, main_field, resolve_key, resolve_kind, values_of_field};
 use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
 use crate::plan::faults::number_steps;
+use crate::plan::to_millis;
 use crate::suggestions::{
     NameError, did_you_mean, explain_toml_error, explain_toml_syntax_error, format_names, unknown_name_message,
 };
@@ -31,18 +32,7 @@ pub struct ScheduleError {
 /// Parses the schedule file `text` for the hosts of `cluster` and a main phase of the given `main_phase_length`. The
 /// steps are numbered in order of their start times.
 pub fn read(text: &str, cluster: &Cluster, main_phase_length: Duration) -> Result<ScheduleFile, ScheduleError> {
-    let parser = Parser { text, cluster, valid_targets: valid_target_names(cluster), main_phase_length };
-    let mut schedule_file = parser.parse_file()?;
-    schedule_file.schedule = number_steps(schedule_file.schedule);
-    Ok(schedule_file)
-}
-
-/// Returns every name that a fault can target: the host names, and roles such as `leader` that are resolved during the
-/// run.
-fn valid_target_names(cluster: &Cluster) -> Vec<String> {
-    let mut names = cluster.hosts_with_clients();
-    names.extend([LEADER, NEXT_LEADER, SENDER, RECEIVER].map(ToOwned::to_owned));
-    names
+    Parser { text, cluster, main_phase_length }.parse_file()
 }
 
 /// The key that delays a fault until a sync is in progress.
@@ -58,7 +48,6 @@ const COMMON_KEYS: [&str; 3] = ["at", "for", MID_SYNC_KEY];
 struct Parser<'t> {
     text: &'t str,
     cluster: &'t Cluster,
-    valid_targets: Vec<String>,
     main_phase_length: Duration,
 }
 
@@ -98,18 +87,24 @@ impl Parser<'_> {
                 }
             }
         }
+        schedule_file.schedule = number_steps(schedule_file.schedule);
         Ok(schedule_file)
     }
 
     fn parse_disks(&self, disks: &DeTable<'_>) -> Result<BTreeMap<String, u64>, ScheduleError> {
-        let parse_entry = |(name, value): (&Spanned<DeString<'_>>, &Spanned<DeValue<'_>>)| {
-            let (node, hosts) = (name.get_ref().as_ref(), self.cluster.hosts());
-            if !hosts.iter().any(|host| host == node) {
-                return Err(self.error_at(&name.span(), unknown_host_message(node, &hosts)));
-            }
-            Ok((node.to_owned(), to_millis(self.parse_duration(node, value)?)))
-        };
-        disks.iter().map(parse_entry).collect()
+        let mut syncs_ms = BTreeMap::new();
+        for (name, value) in disks {
+            let node = self.parse_host(name.get_ref(), &name.span(), &self.cluster.hosts())?;
+            syncs_ms.insert(node, to_millis(self.parse_duration(name.get_ref(), value)?));
+        }
+        Ok(syncs_ms)
+    }
+
+    fn parse_host(&self, name: &str, span: &Range<usize>, hosts: &[String]) -> Result<String, ScheduleError> {
+        hosts.iter().find(|host| *host == name).cloned().ok_or_else(|| {
+            // A suggestion would be arbitrary, because all node names are similar.
+            self.error_at(span, format!("unknown host `{}`; valid hosts: {}", sanitize_name(name), hosts.join(", ")))
+        })
     }
 
     fn parse_step(&self, table_span: &Range<usize>, table: &DeTable<'_>) -> Result<Step, ScheduleError> {
@@ -274,8 +269,11 @@ impl Parser<'_> {
     /// Converts a TOML value to JSON. If `is_host_field` is true, every string must be a valid host name.
     fn to_json(&self, value: &Spanned<DeValue<'_>>, is_host_field: bool) -> Result<Value, ScheduleError> {
         Ok(match value.get_ref() {
-            DeValue::String(name) if is_host_field && !self.valid_targets.iter().any(|host| host == name) => {
-                return Err(self.error_at(&value.span(), unknown_host_message(name, &self.valid_targets)));
+            DeValue::String(name) if is_host_field => {
+                // A fault can also target a role, which is resolved during the run.
+                let mut targets = self.cluster.hosts_with_clients();
+                targets.extend([LEADER, NEXT_LEADER, SENDER, RECEIVER].map(String::from));
+                json!(self.parse_host(name, &value.span(), &targets)?)
             }
             DeValue::String(text) => json!(text),
             DeValue::Boolean(flag) => json!(flag),
@@ -312,15 +310,6 @@ fn describe_missing_choice(kind: &str, message: &str) -> Option<String> {
     let NameError::MissingKey(field) = NameError::parse(message)? else { return None };
     let values = values_of_field(kind, field);
     (!values.is_empty()).then(|| format!("; valid values: {}", values.join(", ")))
-}
-
-fn unknown_host_message(name: &str, hosts: &[String]) -> String {
-    // A suggestion would be arbitrary, because all node names are similar.
-    format!("unknown host `{}`; valid hosts: {}", sanitize_name(name), hosts.join(", "))
-}
-
-fn to_millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).expect("longer durations were rejected")
 }
 
 /// Escapes and truncates a name from the untrusted file for use in an error message.

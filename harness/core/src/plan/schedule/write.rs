@@ -1,9 +1,8 @@
 //! Serializes a schedule to TOML.
 
-use std::fmt::Write;
 use std::time::Duration;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::kinds::main_field;
 use super::{DISKS_TABLE, MS_SUFFIX, ScheduleFile};
@@ -11,55 +10,42 @@ use super::{DISKS_TABLE, MS_SUFFIX, ScheduleFile};
 /// Serializes a schedule to TOML. [`read`](super::read) parses the output into the same schedule, with the faults
 /// numbered in file order.
 pub fn write(schedule_file: &ScheduleFile) -> String {
-    let mut output = String::new();
+    let mut lines = Vec::new();
     if !schedule_file.syncs_ms.is_empty() {
-        push_line(&mut output, "# The fsync latency of each slow disk.");
-        push_line(&mut output, &format!("[{DISKS_TABLE}]"));
-        for (node, ms) in &schedule_file.syncs_ms {
-            push_line(&mut output, &format!("{node} = \"{}\"", format_ms(*ms)));
-        }
-        output.push('\n');
+        lines.push(format!("# The fsync latency of each slow disk.\n[{DISKS_TABLE}]"));
+        lines.extend(schedule_file.syncs_ms.iter().map(|(node, ms)| duration_line(node, *ms)));
+        lines.push(String::new());
     }
+
     for step in &schedule_file.schedule {
-        let Ok(Value::Object(mut fault_fields)) = serde_json::to_value(&step.fault) else {
+        let Ok(Value::Object(mut fields)) = serde_json::to_value(&step.fault) else {
             unreachable!("a fault serializes to an object");
         };
-        let kind = fault_fields.remove("fault").and_then(|kind| kind.as_str().map(str::to_owned));
-        let kind = kind.expect("a fault names its kind");
-        push_line(&mut output, "[[fault]]");
-        push_line(&mut output, &format!("at = \"{}\"", format_ms(step.at_ms)));
-        push_line(&mut output, &format!("for = \"{}\"", format_ms(step.lasts_ms)));
+        let Some(Value::String(kind)) = fields.remove("fault") else { unreachable!("a fault names its kind") };
+
+        lines.extend(["[[fault]]".to_owned(), duration_line("at", step.at_ms), duration_line("for", step.lasts_ms)]);
         if step.mid_sync {
-            push_line(&mut output, "mid_sync = true");
+            lines.push("mid_sync = true".to_owned());
         }
-        match main_field(&kind).and_then(|field| fault_fields.remove(field)) {
-            Some(hosts) => push_line(&mut output, &format!("{kind} = {}", format_toml(&hosts))),
-            None => push_line(&mut output, &format!("fault = \"{kind}\"")),
+        lines.push(match main_field(&kind).and_then(|field| fields.remove(field)) {
+            Some(hosts) => value_line(&kind, &hosts),
+            None => format!("fault = \"{kind}\""),
+        });
+        for (name, value) in fields.iter().filter(|(_, value)| !value.is_null()) {
+            lines.push(match name.strip_suffix(MS_SUFFIX).zip(value.as_u64()) {
+                Some((name, ms)) => duration_line(name, ms),
+                None => value_line(name, value),
+            });
         }
-        push_fields(&mut output, &fault_fields);
-        output.push('\n');
+        lines.push(String::new());
     }
-    output
+    lines.into_iter().map(|line| line + "\n").collect()
 }
 
-fn push_fields(output: &mut String, fields: &Map<String, Value>) {
-    for (name, value) in fields {
-        match (name.strip_suffix(MS_SUFFIX), value.as_u64()) {
-            (Some(name), Some(ms)) => push_line(output, &format!("{name} = \"{}\"", format_ms(ms))),
-            _ if value.is_null() => {}
-            _ => push_line(output, &format!("{name} = {}", format_toml(value))),
-        }
-    }
+fn duration_line(key: &str, ms: u64) -> String {
+    format!("{key} = \"{}\"", humantime::format_duration(Duration::from_millis(ms)))
 }
 
-fn push_line(output: &mut String, line: &str) {
-    writeln!(output, "{line}").expect("writing to memory does not fail");
-}
-
-fn format_ms(ms: u64) -> String {
-    humantime::format_duration(Duration::from_millis(ms)).to_string()
-}
-
-fn format_toml(value: &Value) -> String {
-    toml::Value::try_from(value).expect("fault fields serialize to TOML").to_string()
+fn value_line(key: &str, value: &Value) -> String {
+    format!("{key} = {}", toml::Value::try_from(value).expect("fault fields serialize to TOML"))
 }

@@ -105,7 +105,7 @@ fn run_passes(search: &mut Search<'_>) -> Result<bool, SimulationError> {
         }
     }
     loop {
-        let size_before = search.item_counts();
+        let size_before = search.size_without_length();
         if application::is_small(search.plan()) {
             run_round(search, SMALL_APPLICATION_PASSES, |_| false)?;
         } else {
@@ -114,7 +114,7 @@ fn run_passes(search: &mut Search<'_>) -> Result<bool, SimulationError> {
         if short_waits::is_confirmation_due(search) {
             return Ok(false);
         }
-        if search.item_counts() == size_before || search.oracle.is_exhausted() {
+        if search.size_without_length() == size_before || search.oracle.is_exhausted() {
             return Ok(true);
         }
     }
