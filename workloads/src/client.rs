@@ -34,6 +34,12 @@ pub trait Client {
         Box::pin(std::future::ready(true))
     }
 
+    /// Like [`Client::prepare`], for an operation of the setup.
+    #[doc(hidden)]
+    fn prepare_setup<'a>(&'a mut self, _op: &'a Op) -> LocalBoxFuture<'a, bool> {
+        Box::pin(std::future::ready(true))
+    }
+
     /// Returns whether a final operation applies to `node`.
     #[doc(hidden)]
     fn can_send(&self, _node: &str, _op: &Op) -> bool {

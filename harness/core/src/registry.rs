@@ -263,7 +263,7 @@ impl Registry {
     #[doc(hidden)]
     pub fn hooks(&self, system: &System) -> &'static Hooks {
         const NO_HOOKS: &Hooks = &Hooks { thresholds: Vec::new(), marks: Vec::new(), actions: Vec::new() };
-        if self.deployment().has_programs() { NO_HOOKS } else { Hooks::of(system) }
+        if self.node_kind().settings().has_parameters { Hooks::of(system) } else { NO_HOOKS }
     }
 
     /// Returns the full name of the variant that the preset with this name stands for.
@@ -286,7 +286,7 @@ impl Registry {
     pub fn variant(&self, name: &str, node_count: Option<usize>) -> Result<Variant, UnknownNameError> {
         let registered = self.find_system(name);
         // A user's own system can have a colon in its name.
-        let is_plain = self.deployment().has_programs() || registered.is_some() && !name.contains('=');
+        let is_plain = !self.node_kind().settings().has_parameters || registered.is_some() && !name.contains('=');
         if let Some(advice) = suggest_colons(name).filter(|_| registered.is_none() && !is_plain) {
             return Err(UnknownNameError::invalid_parameters(name, advice));
         }

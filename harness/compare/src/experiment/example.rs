@@ -69,7 +69,7 @@ fn run_simplest(case: &Case, anomaly: &Anomaly) -> Result<Trial, MeasureError> {
         // An example with one latency for each link is easier to shrink and to follow.
         let links = focused.latencies.chunk_by(|a, b| a.a == b.a && a.b == b.b);
         let latencies = links.map(|choices| choices[choices.len() / 2].clone()).collect();
-        let tick_ms = if focused.deployment().has_programs() { focused.tick_ms } else { TICK_MS };
+        let tick_ms = if focused.settings().has_expensive_runs { focused.tick_ms } else { TICK_MS };
         plans.extend([Plan { tick_ms, latencies, ..focused.plan.clone() }, focused.plan]);
     }
     plans.push(case.plan.clone());

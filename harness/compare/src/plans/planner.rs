@@ -127,7 +127,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the time that the config of a real program allows for the replication of a probe's key.
     pub(super) fn settle_ms(&self) -> u64 {
-        if self.case.deployment().has_programs() && self.has_registers() {
+        if !self.case.settings().has_known_design && self.has_registers() {
             self.case.quiet_ms.clamp(1000, MAX_SETTLE_MS)
         } else {
             0

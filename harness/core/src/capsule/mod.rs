@@ -189,7 +189,7 @@ impl Capsule {
             redis_version,
             programs: deployment.without_secret_files(deployment.get(ProgramCluster::program_digests)),
             files: ProgramDigests::new(),
-            engine: deployment.has_programs().then_some(ENGINE_VERSION),
+            engine: deployment.get(|_| Some(ENGINE_VERSION)),
             verdict: results.overall,
             digest: results.digest.clone(),
             bug: None,
@@ -201,7 +201,7 @@ impl Capsule {
     /// differ from the recorded run.
     #[doc(hidden)]
     pub fn has_different_engine_version(&self) -> bool {
-        self.plan.deployment().has_programs() && self.engine != Some(ENGINE_VERSION)
+        self.plan.deployment().has(|_| self.engine != Some(ENGINE_VERSION))
     }
 
     /// Adds the hashes of the host files that the run's programs read.
@@ -243,8 +243,8 @@ impl Capsule {
         let search_paths = stored.provenance.take().map(|provenance| provenance.search_paths);
         let mut capsule = Capsule::from(stored);
         capsule.validate_printed_fields()?;
-        if capsule.plan.deployment().has_programs() {
-            CHECKOUT.get().restore(&mut capsule, path, search_paths.unwrap_or_default());
+        if let Some(checkout) = CHECKOUT.for_programs(capsule.plan.deployment()) {
+            checkout.restore(&mut capsule, path, search_paths.unwrap_or_default());
         }
         let case = Case::from_plan(capsule.plan.clone(), registry)?;
         Ok((capsule, case))

@@ -3,8 +3,11 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
+use netsplit_runtime::behavior::Behavior;
+
 use super::{NODE_KINDS, NodeKind, RustNodes};
 use crate::config::application::Application;
+use crate::config::application::action_record::ACTIONS_WORKLOAD;
 use crate::config::application::service::Service;
 use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::config::plugin::program_support;
@@ -42,6 +45,16 @@ impl<'c> Deployment<'c> {
             None => Box::new(RustNodes),
             Some(cluster) => NODE_KINDS.get()(cluster),
         }
+    }
+
+    /// Returns the change that gave such nodes the TCP of Linux.
+    pub(crate) fn kernel_behavior(self) -> Behavior {
+        if self.has_programs() { Behavior::ProgramKernels } else { Behavior::Kernels }
+    }
+
+    /// Returns whether the clients of `workload` perform the actions of a config.
+    pub(crate) fn runs_actions(self, workload: &str) -> bool {
+        self.has_programs() && workload == ACTIONS_WORKLOAD
     }
 
     /// Returns the services, actions and checks. Rust nodes have none.

@@ -43,6 +43,11 @@ impl<T: ?Sized> Slot<T> {
         self.0.get().expect("the plugin fills every slot")
     }
 
+    /// Returns the implementation if the nodes are real programs.
+    pub(crate) fn for_programs(&self, deployment: Deployment<'_>) -> Option<&'static T> {
+        deployment.has_programs().then(|| self.get())
+    }
+
     /// Returns the implementation that suits a run.
     pub(crate) fn select(&self, has_programs: bool, simulated: &'static T) -> &'static T {
         if has_programs { self.get() } else { simulated }

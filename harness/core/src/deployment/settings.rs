@@ -17,6 +17,13 @@ pub struct Settings {
     pub fault_gap_permille: u32,
     /// Whether the default nemeses are the set that was chosen for servers.
     pub uses_server_fault_mix: bool,
+    /// Whether each seed gets its own mix of faults and workloads. Otherwise, the faults of processes and connections come
+    /// from scenarios, and the nodes get no fault that they do not claim to tolerate.
+    pub varies_default_mix: bool,
+    /// The nodes read their parameters, thresholds and timeout scale from the plan.
+    pub has_parameters: bool,
+    /// A node that serves no clients still reads its clock, for example to expire keys or to run jobs.
+    pub reads_clock_when_idle: bool,
     /// Connections survive a partition and retransmit with exponential backoff, as they do on Linux.
     pub has_tcp_backoff: bool,
     /// The reason why a run cannot be replayed, or `None` if runs are deterministic.
@@ -55,6 +62,9 @@ impl Settings {
         nemesis_overrides: &[],
         fault_gap_permille: 1000,
         uses_server_fault_mix: false,
+        varies_default_mix: true,
+        has_parameters: true,
+        reads_clock_when_idle: false,
         has_tcp_backoff: false,
         no_replay_reason: None,
         has_expensive_runs: false,

@@ -1,8 +1,10 @@
 //! Separates a system's guarantees from the claims that it is tested against.
 
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::catalog::{FlawKind, FlawedVariant};
-use netsplit_runtime::system::{Claim, System};
+use netsplit_runtime::system::{Claim, LossReason, System};
 
+use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::system_name::SystemName;
 
@@ -23,4 +25,27 @@ pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
 pub(super) fn intended_claims(registry: &Registry, system: &System) -> Vec<Claim> {
     let is_tested_for_more = is_trade_off(system.name) && system.claims.iter().any(|claim| claim.weakened);
     if is_tested_for_more { actual_claims(registry, system) } else { system.claims.to_vec() }
+}
+
+/// A preset has the reasons of its parameters, and another variant has those of its correct system.
+pub(super) fn declared_loss_reasons(case: &Case) -> Option<&'static [LossReason]> {
+    if !case.has(Behavior::LossReasons) {
+        return None;
+    }
+
+    let registry = &case.registry;
+    let mut name = case.system_name();
+    loop {
+        let base = SystemName::parse(name).base;
+        let parameters = registry.preset(base);
+        match FlawedVariant::find(base) {
+            Some(flawed) if parameters.is_none() && registry.design(base).is_none() => name = flawed.correct_system,
+            _ => {
+                return registry
+                    .variant(parameters.as_deref().unwrap_or(name), Some(case.nodes.len()))
+                    .ok()?
+                    .loss_reasons;
+            }
+        }
+    }
 }

@@ -5,13 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_runtime::behavior::Behavior;
-use netsplit_runtime::catalog::FlawedVariant;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level, LossReason, System};
 use netsplit_workloads::set_rmw::SET_RMW;
 use serde::{Deserialize, Serialize};
 
-use super::claims::intended_claims;
+use super::claims::{declared_loss_reasons, intended_claims};
 use super::guarantee::disclaimed_guarantees;
 use crate::model::{self, Model};
 use crate::plan::case::Case;
@@ -159,27 +157,4 @@ fn excluded_faults(case: &Case, claims: &[Claim]) -> BTreeSet<String> {
         !is_covered && node_kind.unsupported_reason(family).is_none()
     };
     BASELINE_FAULTS.iter().copied().filter(is_excluded).map(str::to_owned).collect()
-}
-
-/// A preset has the reasons of its parameters, and another variant has those of its correct system.
-fn declared_loss_reasons(case: &Case) -> Option<&'static [LossReason]> {
-    if !case.has(Behavior::LossReasons) {
-        return None;
-    }
-
-    let registry = &case.registry;
-    let mut name = case.system_name();
-    loop {
-        let base = SystemName::parse(name).base;
-        let parameters = registry.preset(base);
-        match FlawedVariant::find(base) {
-            Some(flawed) if parameters.is_none() && registry.design(base).is_none() => name = flawed.correct_system,
-            _ => {
-                return registry
-                    .variant(parameters.as_deref().unwrap_or(name), Some(case.nodes.len()))
-                    .ok()?
-                    .loss_reasons;
-            }
-        }
-    }
 }

@@ -134,8 +134,7 @@ impl StepContext<'_> {
             FaultClass::Clock => {
                 let operation_count = self.count_in_flight(end);
                 add_count("operations under a wrong clock", operation_count);
-                // A program that serves no clients still reads its clock, for example to expire keys or to run jobs.
-                if operation_count == 0 && self.plan.deployment().has_programs() {
+                if operation_count == 0 && self.plan.settings().reads_clock_when_idle {
                     add_count("clocks changed", self.impact.hosts.len() as u64);
                 }
             }

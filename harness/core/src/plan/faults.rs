@@ -60,7 +60,7 @@ impl Planner for Simulated {
 pub static PLANNER: Slot<dyn Planner> = Slot::empty();
 
 pub(crate) fn planner(registry: &Registry) -> &'static dyn Planner {
-    PLANNER.select(registry.deployment().has_programs(), &Simulated)
+    PLANNER.for_programs(registry.deployment()).unwrap_or(&Simulated)
 }
 
 /// The faults generated for a plan.
@@ -212,10 +212,13 @@ impl FaultRequest<'_> {
     }
 }
 
-/// Returns whether default mixes and swarms have faults of `family`. The programs of a config get the faults of programs
-/// and connections from their own scenarios.
+/// Returns whether default mixes and swarms have faults of `family`.
 pub(super) fn is_mixed_by_default(registry: &Registry, family: &str) -> bool {
-    if registry.deployment().has_programs() { !Family::is_implied(family) } else { !Family::is_program_only(family) }
+    if registry.node_kind().settings().varies_default_mix {
+        !Family::is_program_only(family)
+    } else {
+        !Family::is_implied(family)
+    }
 }
 
 /// Selects random nodes to kill permanently, leaving the smallest possible majority alive.

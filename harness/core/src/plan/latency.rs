@@ -107,7 +107,7 @@ impl Plan {
     ///
     /// A node must respond before its client gives up, so the factor is at most the request timeout in seconds.
     pub fn timeout_scale(&self) -> u32 {
-        if self.deployment().has_programs() {
+        if !self.settings().has_parameters {
             return 1;
         }
         let client_scale = u32::try_from(self.deadline_ms / to_millis(LOCAL_REQUEST_TIMEOUT)).unwrap_or(u32::MAX);

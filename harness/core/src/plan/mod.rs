@@ -29,7 +29,6 @@ use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
 use crate::config::ProgramCluster;
-use crate::config::application::action_record::ACTIONS_WORKLOAD;
 use crate::deployment::{Deployment, Settings};
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
@@ -333,7 +332,7 @@ impl Plan {
     /// Returns whether the hosts have the TCP of Linux. Older plans use turmoil's TCP.
     #[doc(hidden)]
     pub fn has_kernels(&self) -> bool {
-        self.has(if self.deployment().has_programs() { Behavior::ProgramKernels } else { Behavior::Kernels })
+        self.has(self.deployment().kernel_behavior())
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most
@@ -371,7 +370,7 @@ impl Plan {
     /// Returns whether the clients perform the actions of a config.
     #[doc(hidden)]
     pub fn runs_actions(&self) -> bool {
-        self.deployment().has_programs() && self.workload == ACTIONS_WORKLOAD
+        self.deployment().runs_actions(&self.workload)
     }
 
     /// Returns the properties of the plan's nodes.

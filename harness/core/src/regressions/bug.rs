@@ -170,8 +170,8 @@ impl Bug {
 
     /// Returns what the rule or the assertion that the bug breaks could see in `trial`.
     pub(super) fn rule_status(&self, trial: &Trial) -> RuleStatus {
-        match &self.signature {
-            Some(signature) if trial.case.deployment().has_programs() => PROJECTS.get().rule_status(trial, signature),
+        match (&self.signature, PROJECTS.for_programs(trial.case.deployment())) {
+            (Some(signature), Some(projects)) => projects.rule_status(trial, signature),
             _ => RuleStatus::default(),
         }
     }

@@ -45,10 +45,7 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
         })
     })?;
 
-    if !capsule.plan.deployment().has_programs() {
-        return Ok((capsule, stored_case));
-    }
-
-    let case = PROJECTS.get().update_test(file, &capsule, registry)?;
+    let Some(projects) = PROJECTS.for_programs(capsule.plan.deployment()) else { return Ok((capsule, stored_case)) };
+    let case = projects.update_test(file, &capsule, registry)?;
     Ok((capsule, case.unwrap_or(stored_case)))
 }

@@ -38,9 +38,7 @@ pub fn start(sim: &mut Sim<'_>, state: &RunState) {
 
 async fn run_clients(state: RunState, net: Net) -> turmoil::Result {
     let start_time = Instant::now();
-    if state.case.has_kernels() {
-        wait_until_ready(&state).await;
-    }
+    wait_until_ready(&state).await;
 
     let mut tasks = Vec::new();
     for index in 0..state.case.scripts.len() {
@@ -122,7 +120,7 @@ impl ClientTask {
                 if Instant::now() + RETRY_DELAY >= self.instant_at(plan.start_ms) {
                     break;
                 }
-                if plan.runs_actions() && !self.client.prepare(op).await {
+                if !self.client.prepare_setup(op).await {
                     break;
                 }
                 if self.invoke(&node.as_str().into(), op).await.is_ok() {

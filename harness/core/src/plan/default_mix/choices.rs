@@ -75,7 +75,7 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
     let mut faults: Vec<&Nemesis> = scope.main_faults(seed, turn.cycle_length).iter().collect();
 
     // Seed 0 is the run that a new user reads, and a run without faults must answer every request.
-    let has_default_faults = given.nemesis.is_none() && !registry.deployment().has_programs();
+    let has_default_faults = given.nemesis.is_none() && registry.node_kind().settings().varies_default_mix;
     let varies_world = seed > 0 && faults[0].name != NONE.name;
 
     // Background faults. The first three barely slow a system down, so they hide no bug.

@@ -129,10 +129,10 @@ pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<Str
     }
 
     // A swarm has only the faults that the system claims to tolerate.
-    let mut nemeses = if registry.deployment().has_programs() {
-        campaign_nemeses(system)
-    } else {
+    let mut nemeses = if registry.node_kind().settings().varies_default_mix {
         rust_campaign_nemeses(system, registry.hooks(system))
+    } else {
+        campaign_nemeses(system)
     };
     let required = required_faults(registry, system);
     if !tolerates_all(system, &[], required.iter()) {
@@ -152,7 +152,8 @@ pub fn allows_nemeses(registry: &Registry, system: &System, nemeses: &[&Nemesis]
 /// A config lists its own faults. A variant that is expected to fail claims the faults that show its flaw, and other faults
 /// would hide that flaw.
 fn required_faults(registry: &Registry, system: &System) -> &'static [Nemesis] {
-    let is_design = !registry.deployment().has_programs() && system.claims.iter().all(|claim| !claim.weakened);
+    let is_design =
+        registry.node_kind().settings().varies_default_mix && system.claims.iter().all(|claim| !claim.weakened);
     if is_design && is_ping_pong_or_shortener(system) { &[PARTITION, CRASH] } else { &[] }
 }
 

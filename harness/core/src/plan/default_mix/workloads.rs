@@ -62,7 +62,7 @@ pub fn workload_rotation(registry: &Registry, system: &System, names_faults: boo
     let (whole_api, others): (Vec<_>, Vec<_>) = workloads.iter().partition(|workload| covers_whole_api(workload.name));
     let is_transactional = system.claims.iter().any(|claim| claim.level == Level::Serializable);
 
-    let listed = if registry.deployment().has_programs() || others.is_empty() {
+    let listed = if !registry.node_kind().settings().varies_default_mix || others.is_empty() {
         workloads
     } else if names_faults {
         others

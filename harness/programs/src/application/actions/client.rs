@@ -83,6 +83,10 @@ struct Execution<'a> {
 }
 
 impl Client for ActionClient {
+    fn prepare_setup<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
+        self.prepare(op)
+    }
+
     fn prepare<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
         Box::pin(async move {
             let state = &self.state;

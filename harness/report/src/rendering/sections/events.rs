@@ -333,7 +333,7 @@ fn related_messages<'r>(
     let messages = trace_messages(context, |sent, _| window.contains(&sent)).into_iter();
 
     // If the hosts report no state, only the contents of a message can tell which write it carries.
-    if context.case.deployment().has_programs() || context.recording.states.is_empty() {
+    if !context.case.settings().has_known_design || context.recording.states.is_empty() {
         // A single character would match every message.
         let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
