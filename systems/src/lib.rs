@@ -55,6 +55,7 @@ pub mod system;
 pub use crate::compat::in_root::*;
 #[doc(hidden)]
 pub use compat::*;
+use netsplit_runtime::sync;
 #[cfg(test)]
 use netsplit_runtime::test_cluster;
 #[doc(hidden)]

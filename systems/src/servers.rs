@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use futures::future::try_join;
+use tokio::sync::oneshot;
 
 use crate::net::http;
 use crate::net::peers::{self, Message};
@@ -31,4 +32,14 @@ pub(crate) fn spawn_peer_server<Q: Message, R: Message>(
             tracing::error!("could not listen for peer connections: {error}");
         }
     });
+}
+
+/// Runs `work` in a separate task, so that it finishes even if the client disconnects. Returns `None` if the node stops first.
+pub(crate) async fn run_to_completion<T: 'static>(work: impl Future<Output = T> + 'static) -> Option<T> {
+    let (sender, receiver) = oneshot::channel();
+    spawn(async move {
+        // The client may have disconnected.
+        let _send_result = sender.send(work.await);
+    });
+    receiver.await.ok()
 }

@@ -16,8 +16,9 @@
 //! | `annotations` | Typed facts about the errors and node states in a recording |
 //! | `causes` | The operation and the message that led to each message and each change of state |
 //! | `behavior` | The changes in behavior that each plan format introduced |
+//! | `sync` | A mutex whose `lock` returns the guard directly |
 //!
-//! The last five modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
+//! The last six modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
 //!
 //! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the wall
 //! clock, the disk and the network only through [`node::Node`] or [`drop_in`]. Its timers come from `tokio::time`,
@@ -40,6 +41,8 @@ pub mod net;
 pub mod node;
 #[doc(hidden)]
 pub mod redis;
+#[doc(hidden)]
+pub mod sync;
 pub mod system;
 // This module is not behind a Cargo feature, because a feature would make `cargo test` rebuild every crate that
 // `cargo build` has already built.

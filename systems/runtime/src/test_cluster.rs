@@ -65,14 +65,10 @@ impl Cluster {
         for name in &node_names {
             let (gate, disk) = (PauseGate::default(), SimulatedDisk::default());
             let node = Node {
-                id: name.clone(),
                 peers: node_names.iter().filter(|peer| *peer != name).cloned().collect(),
-                cookie: "cookie".into(),
-                rng: labeled_rng(1, name),
-                disk: disk.disk(),
-                clock: Clock::default(),
                 net: Net::simulated(name.clone(), Recorder::default(), cluster.links.clone()),
                 board: monitor.clone(),
+                ..standalone_node(name, &disk)
             };
             cluster.pause_gates.insert(name.to_string(), gate.clone());
             cluster.disks.insert(name.to_string(), disk);

@@ -29,9 +29,9 @@ use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterRes
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 use crate::servers::serve;
-use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{Offer, System, claims};
+use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::description::SystemDescription;
+use crate::system::{Offer, System, claims, fixed_in};
 
 /// The correct implementation. All nodes eventually agree on the set of live members.
 pub const GROUPS: System = System {
@@ -60,27 +60,25 @@ pub const GROUPS_NO_MONITOR: System = System {
     story: SystemDescription {
         mechanism: "Each node broadcasts its local members. The other nodes keep listing those members even after \
                     that node restarts.",
-        failures: &[FailureMode {
-            anomalies: &["dead-member", "divergence"],
-            steps: &[],
-            remedy: "Remove a node's members when that node stops responding or restarts.",
-            variant: Some("groups"),
-            cost: "Heartbeats between all pairs of nodes. Members of a partitioned node are hidden even though they \
-                   are alive.",
-        }],
+        failures: &[fixed_in(
+            "groups",
+            &["dead-member", "divergence"],
+            "Remove a node's members when that node stops responding or restarts.",
+            "Heartbeats between all pairs of nodes. Members of a partitioned node are hidden even though they \
+             are alive.",
+        )],
     },
     start: |node| start(node, DeadNodePolicy::Keep),
     ..GROUPS
 };
 
-pub(crate) const GROUPS_NO_MONITOR_FLAW: Flaw = Flaw {
-    variant: &GROUPS_NO_MONITOR,
-    kind: FlawKind::Bug,
-    correct_system: "groups",
-    description: "a node does not remove a peer's group members when that peer goes down or restarts",
-    source: source_file!("membership/roster.rs"),
-    triggers: &[Trigger { workload: "presence", nemesis: "crash", anomalies: &["dead-member"] }],
-};
+pub(crate) const GROUPS_NO_MONITOR_FLAW: Flaw = Flaw::bug(
+    &GROUPS_NO_MONITOR,
+    "groups",
+    "a node does not remove a peer's group members when that peer goes down or restarts",
+    source_file!("membership/roster.rs"),
+    &[Trigger::new("presence", "crash", &["dead-member"])],
+);
 
 /// The group operations that a node provides to its clients.
 pub(crate) trait GroupService: Clone + Send + Sync + 'static {
@@ -149,7 +147,7 @@ impl GroupService for Groups {
 
 fn start(node: Node, dead_node_policy: DeadNodePolicy) -> NodeFuture {
     Box::pin(async move {
-        let state_log = StateLog::new(&node.id, &node.board).in_place(Place::Memory);
+        let state_log = node.state_log().in_place(Place::Memory);
         let groups = Groups { roster: Roster::start(&node, dead_node_policy).await?, state_log };
         serve(&node, api::router(groups.clone()), async move |from, request| groups.handle_request(from, request)).await
     })

@@ -43,7 +43,6 @@ use tokio::time::Instant;
 pub use crate::compat::in_leader::*;
 use crate::net::peers::Peers;
 use crate::node::clock::Clock;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 use crate::system::description::SystemDescription;
@@ -162,12 +161,13 @@ fn start(node: Node, rules: SafetyRules) -> NodeFuture {
             ClockKind::WallClock => LeaseClock::WallClock(node.clock.clone()),
         };
         let voter = Voter::open(&node.disk, lease_clock.clone(), LEASE_DURATION * node.net.timeout_scale(), rules)?
-            .reporting_to(StateLog::new(&node.id, &node.board));
+            .reporting_to(node.state_log());
         node.board.check_recovered(&node.id, quorum::PROMISED_TOKEN_LABEL, |_| Some((voter.promised_token(), 0)));
         node.board.check_recovered(&node.id, quorum::CHECKPOINT_LABEL, |_| Some(voter.stored_checkpoint()));
         let quorum = QuorumClient::new(&node, Peers::new(&node), voter.clone());
         let (dispatcher, job_channels) = JobDispatcher::new(quorum.clone());
-        spawn(Supervisor::new(&node, quorum, lease_clock).supervise(job_channels));
+        let supervisor = Supervisor { quorum, lease_clock, monitor: node.board.clone(), rng: node.rng.clone() };
+        spawn(supervisor.supervise(job_channels));
         let router = api::router(dispatcher.clone());
         let handler = async move |from, request| match request {
             Request::Act => dispatcher.run_locally().await.map_or_else(Reply::NotActed, Reply::Acted),

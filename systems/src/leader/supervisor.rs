@@ -1,7 +1,7 @@
 //! Acquires and renews the lease. Every node runs a supervisor, and the supervisor that holds the lease runs the job
 //! until the lease ends.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_runtime::causes::Parents;
@@ -14,8 +14,9 @@ use super::quorum::{QuorumClient, QuorumError};
 use super::{LEASE_DURATION, LeaseClock, Request};
 use crate::annotations::Role;
 use crate::node::monitor::InvariantMonitor;
+use crate::node::spawn;
 use crate::node::watched::WatchedValue;
-use crate::node::{Node, spawn};
+use crate::sync::Mutex;
 
 /// The interval at which the leader renews its lease.
 const RENEWAL_INTERVAL: Duration = Duration::from_millis(300);
@@ -33,10 +34,10 @@ const MAX_BATCH_SIZE: usize = 64;
 
 /// The task that competes for the lease and runs the job while this node is the leader.
 pub(super) struct Supervisor {
-    quorum: QuorumClient,
-    lease_clock: LeaseClock,
-    monitor: InvariantMonitor,
-    rng: ChaCha8Rng,
+    pub(super) quorum: QuorumClient,
+    pub(super) lease_clock: LeaseClock,
+    pub(super) monitor: InvariantMonitor,
+    pub(super) rng: ChaCha8Rng,
 }
 
 /// The lease that this node holds as leader. Clones share the same expiry time.
@@ -49,30 +50,22 @@ struct HeldLease {
 
 impl HeldLease {
     fn is_relinquished(&self) -> bool {
-        self.lock_expiry().is_none()
+        self.expires_at.lock().is_none()
     }
 
     /// Extends the lease to `new_expiry`, unless it has been relinquished. A leader that steps down never leads again
     /// with the same token.
     fn extend(&self, new_expiry: Duration) {
-        let mut expires_at = self.lock_expiry();
+        let mut expires_at = self.expires_at.lock();
         *expires_at = expires_at.map(|_| new_expiry);
     }
 
     fn relinquish(&self) {
-        *self.lock_expiry() = None;
-    }
-
-    fn lock_expiry(&self) -> MutexGuard<'_, Option<Duration>> {
-        self.expires_at.lock().expect("the mutex is not poisoned")
+        *self.expires_at.lock() = None;
     }
 }
 
 impl Supervisor {
-    pub(super) fn new(node: &Node, quorum: QuorumClient, lease_clock: LeaseClock) -> Supervisor {
-        Supervisor { quorum, lease_clock, monitor: node.board.clone(), rng: node.rng.clone() }
-    }
-
     /// Runs for election whenever the lease ends, and runs the job while this node holds the lease.
     pub(super) async fn supervise(mut self, job_channels: (mpsc::UnboundedReceiver<ReplySender>, WatchedValue<bool>)) {
         let (mut requests, is_leader) = job_channels;
@@ -166,7 +159,7 @@ async fn renew_lease_periodically(quorum: QuorumClient, lease: HeldLease, lease_
         match quorum.request_majority(&Request::Renew { token: lease.token }).await {
             Ok(_) => lease.extend(new_expiry),
             Err(QuorumError::TooFewResponses)
-                if lease.lock_expiry().is_some_and(|expires_at| lease_clock.now() < expires_at) => {}
+                if lease.expires_at.lock().is_some_and(|expires_at| lease_clock.now() < expires_at) => {}
             Err(QuorumError::TooFewResponses | QuorumError::Refused) => lease.relinquish(),
         }
     }

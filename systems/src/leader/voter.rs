@@ -3,7 +3,7 @@
 //! A voter persists a token before granting it. The lease's expiry time is not persisted. Instead, a restarted voter
 //! waits for one full lease period, in case it granted a lease before the restart (Gray and Cheriton, section 2).
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,7 @@ use super::{LeaseClock, Reply, Request, SafetyRules};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// The job's state: the last allocated number and the token of the leader that stored it. A later checkpoint compares
 /// as greater.
@@ -103,17 +104,17 @@ impl Voter {
 
     /// Returns the node to which this voter last granted the lease, if known.
     pub(super) fn leader(&self) -> Option<Arc<str>> {
-        self.lock_state().1.leader.clone()
+        self.state.lock().1.leader.clone()
     }
 
     /// Returns the expiry time of the last granted lease, according to this voter's clock.
     pub(super) fn lease_expiry(&self) -> Duration {
-        self.lock_state().1.expires_at
+        self.state.lock().1.expires_at
     }
 
     /// Returns the highest token that this voter has promised.
     pub(super) fn promised_token(&self) -> u64 {
-        self.lock_state().0.promised
+        self.state.lock().0.promised
     }
 
     /// Returns the token and number of the stored checkpoint.
@@ -150,7 +151,7 @@ impl Voter {
 
     /// Reports if `candidate` gets the lease only because this voter's clock has run ahead.
     fn report_early_expiry(&self, candidate: &Arc<str>) {
-        let Lease { leader, true_expiry, .. } = self.lock_state().1.clone();
+        let Lease { leader, true_expiry, .. } = self.state.lock().1.clone();
         if let Some(holder) = leader.filter(|holder| holder != candidate && Instant::now() < true_expiry) {
             let decision = format!("let the lease of {holder} expire early, because the wall clock had run ahead");
             self.state_log.report_decision(None, decision);
@@ -171,7 +172,7 @@ impl Voter {
     /// Ends a lease that was granted to a failed candidate. Without this step, successive candidates could each hold
     /// some votes for a full lease period, and no candidate would ever win a majority.
     fn release(&self, from: &Arc<str>, token: u64) -> Reply {
-        let mut state = self.lock_state();
+        let mut state = self.state.lock();
         let (DurableState { promised: promised_token, .. }, lease) = &mut *state;
         if *promised_token == token && lease.leader.as_ref() == Some(from) {
             *lease = Lease::new(lease.leader.take(), &self.lease_clock, Duration::ZERO);
@@ -217,25 +218,21 @@ impl Voter {
 
     async fn grant(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
         self.persist(DurableState { promised: token, ..self.durable_state() }).await?;
-        self.lock_state().1 = Lease::new(Some(from.clone()), &self.lease_clock, self.lease_duration);
+        self.state.lock().1 = Lease::new(Some(from.clone()), &self.lease_clock, self.lease_duration);
         Ok(Reply::Granted)
     }
 
     async fn persist(&self, new_state: DurableState) -> Result<(), DiskError> {
         if self.durable_state() != new_state {
             self.journal.write(&new_state).await?;
-            self.lock_state().0 = new_state;
+            self.state.lock().0 = new_state;
             self.report_state();
         }
         Ok(())
     }
 
     fn durable_state(&self) -> DurableState {
-        self.lock_state().0
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, (DurableState, Lease)> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock().0
     }
 }
 
@@ -343,7 +340,7 @@ mod tests {
             let voter = Fixture::new(rules).open_ready_voter();
             assert_eq!(send_request(&voter, "b", &store_request(2, 8)), "Stored");
             assert_eq!(send_request(&voter, "a", &store_request(1, 6)), expected_reply);
-            assert_eq!(voter.lock_state().0.stored.number, expected_number);
+            assert_eq!(voter.state.lock().0.stored.number, expected_number);
         }
     }
 

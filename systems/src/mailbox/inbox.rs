@@ -1,10 +1,11 @@
 //! A node's inbox, which stores received messages in arrival order. The inbox is not persisted.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 
 use super::{ConnectionId, ReceivedMessage};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// A node's inbox. Clones share the same messages.
 #[derive(Clone, Debug, Default)]
@@ -43,7 +44,7 @@ impl Inbox {
     }
 
     fn lock_state(&self) -> MutexGuard<'_, InboxState> {
-        self.0.lock().expect("the mutex is not poisoned")
+        self.0.lock()
     }
 }
 

@@ -27,12 +27,11 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub use crate::compat::in_mailbox::*;
 use crate::net::peers::Peers;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 use crate::servers::serve;
-use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
+use crate::system::bugs::{Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{Claim, Level, Offer, System, baseline_faults_without};
+use crate::system::{Level, Offer, System, baseline_faults_without, claims, fixed_in};
 use channel::{DeliveryMode, PeerChannel};
 use inbox::Inbox;
 pub use netsplit_runtime::clients::mailbox::ReceivedMessage;
@@ -49,7 +48,7 @@ pub const MAILBOX: System = System {
     offers: &[Offer::Mail],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Fifo, under: ORDER_PRESERVING_FAULTS, weakened: false }],
+    claims: &[claims::holds(Level::Fifo, ORDER_PRESERVING_FAULTS)],
     story: SystemDescription {
         mechanism: "A node sends each message once over its connection to the receiver, and reconnects if the \
                     connection breaks. After a reconnect, the receiver discards late messages from the old \
@@ -70,30 +69,28 @@ pub const MAILBOX_RESEND: System = System {
     name: "mailbox-resend",
     about: "`mailbox`, but each message is retried until acknowledged, and later messages do not wait for it",
     gives_up: "FIFO order: a retried message can arrive after later messages, or arrive twice",
-    claims: &[Claim { level: Level::Fifo, under: ORDER_PRESERVING_FAULTS, weakened: true }],
+    claims: &[claims::weakened(Level::Fifo, ORDER_PRESERVING_FAULTS)],
     story: SystemDescription {
         mechanism: "A node sends each message independently and retries until the receiver acknowledges it.",
-        failures: &[FailureMode {
-            anomalies: &["reordered"],
-            steps: &[],
-            remedy: "Send each message only once, and discard late messages from an old connection.",
-            variant: Some("mailbox"),
-            cost: "Messages sent while a link is down are lost. To guarantee both order and delivery, each message \
-                   must wait for the previous message.",
-        }],
+        failures: &[fixed_in(
+            "mailbox",
+            &["reordered"],
+            "Send each message only once, and discard late messages from an old connection.",
+            "Messages sent while a link is down are lost. To guarantee both order and delivery, each message \
+             must wait for the previous message.",
+        )],
     },
     start: |node| start(node, DeliveryMode::RetryUntilAcknowledged),
     ..MAILBOX
 };
 
-pub(crate) const MAILBOX_RESEND_FLAW: Flaw = Flaw {
-    variant: &MAILBOX_RESEND,
-    kind: FlawKind::Bug,
-    correct_system: "mailbox",
-    description: "each message is retried on its own, and later messages do not wait for it",
-    source: source_file!("mailbox/channel.rs"),
-    triggers: &[Trigger { workload: "mail", nemesis: "loss", anomalies: &["reordered"] }],
-};
+pub(crate) const MAILBOX_RESEND_FLAW: Flaw = Flaw::bug(
+    &MAILBOX_RESEND,
+    "mailbox",
+    "each message is retried on its own, and later messages do not wait for it",
+    source_file!("mailbox/channel.rs"),
+    &[Trigger::new("mail", "loss", &["reordered"])],
+);
 
 /// A message from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -133,7 +130,7 @@ fn start(node: Node, delivery_mode: DeliveryMode) -> NodeFuture {
         let mailbox = Mailbox {
             node_id: node.id.clone(),
             channels: Arc::new(node.peers.iter().map(start_channel).collect()),
-            inbox: Inbox::new(StateLog::new(&node.id, &node.board)),
+            inbox: Inbox::new(node.state_log()),
         };
         let inbox = mailbox.inbox.clone();
         let handler = async move |from, message| {

@@ -2,7 +2,7 @@
 //! result is also on disk.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -14,6 +14,7 @@ use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::node::spawn;
+use crate::sync::Mutex;
 
 /// The delay between polls of the reducers, and between attempts to persist a result.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -67,18 +68,14 @@ impl Coordinator {
     }
 
     pub(super) fn job_status(&self, job: &str) -> JobStatus {
-        self.lock_jobs().get(job).cloned().unwrap_or(JobStatus::Unknown)
+        self.jobs.lock().get(job).cloned().unwrap_or(JobStatus::Unknown)
     }
 
     /// Appends `record` to the journal without syncing, and updates the job's state in memory.
     fn record_status(&self, job: &str, status: JobStatus, record: &JournalEntry) -> Result<(), DiskError> {
         self.journal.append(record)?;
-        self.lock_jobs().insert(job.to_owned(), status);
+        self.jobs.lock().insert(job.to_owned(), status);
         Ok(())
-    }
-
-    fn lock_jobs(&self) -> MutexGuard<'_, BTreeMap<String, JobStatus>> {
-        self.jobs.lock().expect("the mutex is not poisoned")
     }
 }
 
@@ -117,7 +114,7 @@ impl MapReduceNode {
             tracing::error!("{}: could not save the result of job {job}: {error}", self.node_id);
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        self.coordinator.lock_jobs().insert(job, JobStatus::Done(counts));
+        self.coordinator.jobs.lock().insert(job, JobStatus::Done(counts));
     }
 
     /// Polls all reducers. Returns the chunks that any responding reducer lacks, and the total counts if every reducer
@@ -134,10 +131,9 @@ impl MapReduceNode {
                 continue;
             };
             missing_chunks.extend((0..).take(chunk_count).filter(|chunk| !received_chunks.contains(chunk)));
-            partial_counts = partial_counts.map(|mut partial_counts| {
+            if let Some(partial_counts) = &mut partial_counts {
                 partial_counts.push(counts);
-                partial_counts
-            });
+            }
         }
         (missing_chunks, partial_counts.map(|partial_counts| sum_counts(&partial_counts)))
     }

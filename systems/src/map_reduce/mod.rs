@@ -35,12 +35,11 @@ pub use crate::compat::in_map_reduce::*;
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::monitor::InvariantMonitor;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
-use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{Offer, System, claims};
+use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::description::SystemDescription;
+use crate::system::{Offer, System, claims, fixed_in};
 use coordinator::{Coordinator, JobStatus};
 use reducer::{DeliveryKey, Reducer};
 pub use words::WordCounts;
@@ -73,26 +72,24 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     story: SystemDescription {
         mechanism: "Workers resend their counts until a reducer acknowledges them. The reducer adds up every delivery \
                     and finishes when it has received as many deliveries as there are chunks.",
-        failures: &[FailureMode {
-            anomalies: &["double-counted", "under-counted"],
-            steps: &[],
-            remedy: "Send the chunk ID with the counts, and keep one result per chunk.",
-            variant: Some("map-reduce"),
-            cost: "Each reducer must remember which chunks it has received.",
-        }],
+        failures: &[fixed_in(
+            "map-reduce",
+            &["double-counted", "under-counted"],
+            "Send the chunk ID with the counts, and keep one result per chunk.",
+            "Each reducer must remember which chunks it has received.",
+        )],
     },
     start: |node| start(node, DeliveryKey::ByArrival),
     ..MAP_REDUCE
 };
 
-pub(crate) const MAP_REDUCE_NO_IDS_FLAW: Flaw = Flaw {
-    variant: &MAP_REDUCE_NO_IDS,
-    kind: FlawKind::Bug,
-    correct_system: "map-reduce",
-    description: "a reducer does not check which chunk a result belongs to",
-    source: source_file!("map_reduce/reducer.rs"),
-    triggers: &[Trigger { workload: "words", nemesis: "crash", anomalies: &["double-counted", "under-counted"] }],
-};
+pub(crate) const MAP_REDUCE_NO_IDS_FLAW: Flaw = Flaw::bug(
+    &MAP_REDUCE_NO_IDS,
+    "map-reduce",
+    "a reducer does not check which chunk a result belongs to",
+    source_file!("map_reduce/reducer.rs"),
+    &[Trigger::new("words", "crash", &["double-counted", "under-counted"])],
+);
 
 /// The timeout for a request to another node.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
@@ -195,7 +192,7 @@ fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
             node_id: node.id.clone(),
             all_nodes: node.all_nodes().into(),
             peers: Peers::new(&node),
-            reducer: Reducer::new(delivery_key, StateLog::new(&node.id, &node.board)),
+            reducer: Reducer::new(delivery_key, node.state_log()),
             coordinator,
             monitor: node.board.clone(),
         };

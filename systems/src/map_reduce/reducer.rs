@@ -2,10 +2,11 @@
 //! recomputed from the text on the coordinator's disk.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use super::words::{WordCounts, sum_counts};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// Selects the key under which a reducer stores each delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +35,7 @@ impl Reducer {
 
     /// Stores the counts that a worker computed for a chunk.
     pub(super) fn deliver(&self, job: &str, chunk_index: u32, counts: WordCounts) {
-        let mut jobs = self.lock_jobs();
+        let mut jobs = self.deliveries_by_job.lock();
         let deliveries = jobs.entry(job.to_owned()).or_default();
         let key = match self.delivery_key {
             DeliveryKey::ByChunk => chunk_index,
@@ -55,13 +56,9 @@ impl Reducer {
 
     /// Returns the keys of the deliveries received for `job`, and the sum of their counts.
     pub(super) fn collect_counts(&self, job: &str) -> (BTreeSet<u32>, WordCounts) {
-        let jobs = self.lock_jobs();
+        let jobs = self.deliveries_by_job.lock();
         let Some(deliveries) = jobs.get(job) else { return (BTreeSet::new(), WordCounts::new()) };
         (deliveries.keys().copied().collect(), sum_counts(deliveries.values().map(|(_, counts)| counts)))
-    }
-
-    fn lock_jobs(&self) -> MutexGuard<'_, BTreeMap<String, Deliveries>> {
-        self.deliveries_by_job.lock().expect("the mutex is not poisoned")
     }
 }
 

@@ -11,7 +11,7 @@ pub(crate) mod roster;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,7 @@ pub use crate::compat::in_membership::*;
 use crate::net::call::CallError;
 use crate::net::peers::{Message, Peers};
 use crate::node::spawn;
+use crate::sync::Mutex;
 
 /// The interval between heartbeats to the same peer.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
@@ -95,7 +96,7 @@ impl Membership {
         let mut monitored_peers = BTreeSet::new();
         loop {
             for peer in self.build_heartbeat().known {
-                if peer != self.lock_view().node_id && monitored_peers.insert(peer.clone()) {
+                if peer != self.0.lock().node_id && monitored_peers.insert(peer.clone()) {
                     spawn(self.clone().monitor_peer(peer, send_heartbeat.clone()));
                 }
             }
@@ -110,8 +111,8 @@ impl Membership {
     {
         loop {
             match send_heartbeat(peer.clone(), self.build_heartbeat()).await {
-                Ok(response) => self.lock_view().record_response(&peer, response),
-                Err(_) => self.lock_view().record_missed_heartbeat(&peer),
+                Ok(response) => self.0.lock().record_response(&peer, response),
+                Err(_) => self.0.lock().record_missed_heartbeat(&peer),
             }
             tokio::time::sleep(HEARTBEAT_INTERVAL).await;
         }
@@ -139,7 +140,7 @@ impl Membership {
 
     /// Learns the nodes listed in a heartbeat from `from`, and returns the response.
     pub fn handle_heartbeat(&self, from: Arc<str>, heartbeat: Heartbeat) -> Heartbeat {
-        self.lock_view().add_peers(heartbeat.known.into_iter().chain([from]));
+        self.0.lock().add_peers(heartbeat.known.into_iter().chain([from]));
         self.build_heartbeat()
     }
 
@@ -150,28 +151,24 @@ impl Membership {
 
     /// Returns the incarnation of `peer` that last responded, or `None` if the peer is down.
     pub fn incarnation_of(&self, peer: &str) -> Option<u64> {
-        self.lock_view().peers.get(peer).and_then(|peer| peer.live_incarnation)
+        self.0.lock().peers.get(peer).and_then(|peer| peer.live_incarnation)
     }
 
     /// Returns the peers that are up, sorted by name.
     pub fn live_peers(&self) -> Vec<Arc<str>> {
-        let view = self.lock_view();
+        let view = self.0.lock();
         view.peers.iter().filter(|(_, peer)| peer.live_incarnation.is_some()).map(|(name, _)| name.clone()).collect()
     }
 
     /// Returns all known nodes, including the local node.
     pub fn known_nodes(&self) -> BTreeSet<Arc<str>> {
-        let view = self.lock_view();
+        let view = self.0.lock();
         view.peers.keys().chain([&view.node_id]).cloned().collect()
     }
 
     fn build_heartbeat(&self) -> Heartbeat {
         let known_nodes = self.known_nodes();
-        Heartbeat { known: known_nodes, incarnation: self.lock_view().incarnation }
-    }
-
-    fn lock_view(&self) -> MutexGuard<'_, MembershipView> {
-        self.0.lock().expect("the mutex is not poisoned")
+        Heartbeat { known: known_nodes, incarnation: self.0.lock().incarnation }
     }
 }
 
@@ -230,7 +227,7 @@ mod tests {
     #[test]
     fn joining_node_discovers_peers_transitively() {
         let (members, mut events) = new_members();
-        members.lock_view().record_response(&"n1".into(), heartbeat(&["n1", "n2"], 7));
+        members.0.lock().record_response(&"n1".into(), heartbeat(&["n1", "n2"], 7));
         assert_eq!(members.known_nodes().len(), 3);
         assert_eq!(members.live_peers(), [Arc::from("n1")]);
         assert_eq!(events.try_recv(), Ok(MembershipEvent::Up("n1".into())));
@@ -241,17 +238,17 @@ mod tests {
     fn peer_is_down_after_three_missed_heartbeats_and_up_after_a_response() {
         let (members, mut events) = new_members();
         let n1: Arc<str> = "n1".into();
-        let respond = || members.lock_view().record_response(&n1, heartbeat(&["n1"], 7));
+        let respond = || members.0.lock().record_response(&n1, heartbeat(&["n1"], 7));
         respond();
         for _ in 0..2 {
-            members.lock_view().record_missed_heartbeat(&n1);
+            members.0.lock().record_missed_heartbeat(&n1);
         }
         respond();
         for _ in 0..2 {
-            members.lock_view().record_missed_heartbeat(&n1);
+            members.0.lock().record_missed_heartbeat(&n1);
         }
         assert!(members.is_up("n1"));
-        members.lock_view().record_missed_heartbeat(&n1);
+        members.0.lock().record_missed_heartbeat(&n1);
         assert!(!members.is_up("n1"));
         respond();
         let received_events: Vec<MembershipEvent> = std::iter::from_fn(|| events.try_recv().ok()).collect();
@@ -266,7 +263,7 @@ mod tests {
         let (members, mut events) = new_members();
         let n1: Arc<str> = "n1".into();
         for incarnation in [7, 7, 8] {
-            members.lock_view().record_response(&n1, heartbeat(&["n1"], incarnation));
+            members.0.lock().record_response(&n1, heartbeat(&["n1"], incarnation));
         }
         let received_events: Vec<MembershipEvent> = std::iter::from_fn(|| events.try_recv().ok()).collect();
         assert_eq!(

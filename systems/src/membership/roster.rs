@@ -9,7 +9,7 @@
 //! local members when they connect and forget the members of a node that is down.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,7 @@ use crate::membership::{HEARTBEAT_TIMEOUT, Heartbeat, Membership, MembershipEven
 use crate::net::peers::{Message, Peers};
 use crate::node::watched::{Subscriber, WatchedValue};
 use crate::node::{Node, NodeError, spawn};
+use crate::sync::Mutex;
 
 /// Plain data that can serve as a node's local state in a roster.
 pub(crate) trait RosterData: Message + Clone + Default + Sync + std::fmt::Debug {}
@@ -202,7 +203,7 @@ impl<T: RosterData> Roster<T> {
     }
 
     fn lock_state(&self) -> MutexGuard<'_, State<T>> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock()
     }
 }
 

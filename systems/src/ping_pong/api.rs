@@ -9,15 +9,14 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::join_all;
-use tokio::sync::oneshot;
 
 use super::PingPongNode;
 use super::message::{Reply, Request};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::Unavailable;
 use crate::net::json;
-use crate::node::spawn;
 use crate::routes::with_service;
+use crate::servers::run_to_completion;
 
 /// Builds a node's HTTP router.
 pub(super) fn router(pinger: PingPongNode) -> Router {
@@ -36,11 +35,8 @@ pub(super) async fn outlive_client(request: axum::extract::Request, next: Next) 
         return next.run(request).await;
     }
 
-    let (sender, receiver) = oneshot::channel();
-    spawn(async move {
-        let _send_result = sender.send(next.run(request).await);
-    });
-    receiver.await.unwrap_or_else(|_| Unavailable::MayTakeEffect("the node is stopping".into()).into_response())
+    let response = run_to_completion(next.run(request)).await;
+    response.unwrap_or_else(|| Unavailable::MayTakeEffect("the node is stopping".into()).into_response())
 }
 
 /// Counts a ping and responds with the new count.

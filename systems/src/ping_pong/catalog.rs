@@ -1,9 +1,9 @@
 //! The catalog entry of `ping-pong`: its guarantees, and the text for listings and reports.
 
 use super::variant::{Durability, start};
-use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
+use crate::system::bugs::{Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{Offer, System, claims};
+use crate::system::{Offer, System, claims, fixed_in};
 
 /// The correct implementation. Producers persist their counts, and a restarted consumer queries the producers again.
 pub const PING_PONG: System = System {
@@ -47,23 +47,21 @@ pub const PING_PONG_VOLATILE: System = System {
     story: SystemDescription {
         mechanism: "Each producer counts its pings in memory and broadcasts the total. Each consumer keeps the \
                     highest count from each producer.",
-        failures: &[FailureMode {
-            anomalies: &["below-lower-bound", "went-back"],
-            steps: &[],
-            remedy: "Store the producer's count on disk.",
-            variant: Some("ping-pong"),
-            cost: "One fsync per ping.",
-        }],
+        failures: &[fixed_in(
+            "ping-pong",
+            &["below-lower-bound", "went-back"],
+            "Store the producer's count on disk.",
+            "One fsync per ping.",
+        )],
     },
     start: |node| start(node, Durability { persist_producer: false, persist_consumer: false }),
     ..PING_PONG
 };
 
-pub(crate) const PING_PONG_VOLATILE_FLAW: Flaw = Flaw {
-    variant: &PING_PONG_VOLATILE,
-    kind: FlawKind::Bug,
-    correct_system: "ping-pong-durable",
-    description: "a producer keeps its count only in memory",
-    source: source_file!("ping_pong/producer.rs"),
-    triggers: &[Trigger { workload: "ping", nemesis: "crash", anomalies: &["below-lower-bound", "went-back"] }],
-};
+pub(crate) const PING_PONG_VOLATILE_FLAW: Flaw = Flaw::bug(
+    &PING_PONG_VOLATILE,
+    "ping-pong-durable",
+    "a producer keeps its count only in memory",
+    source_file!("ping_pong/producer.rs"),
+    &[Trigger::new("ping", "crash", &["below-lower-bound", "went-back"])],
+);

@@ -1,7 +1,7 @@
 //! The consumer tracks the latest count that this node has received from each producer.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::sometimes;
@@ -9,6 +9,7 @@ use netsplit_runtime::sometimes;
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// Ping counts, keyed by producer.
 type Counts = BTreeMap<Arc<str>, u64>;
@@ -46,7 +47,7 @@ impl Consumer {
 
     /// Reports the recovered counts and every later count to `state_log`.
     pub(super) fn reporting_to(self, state_log: StateLog) -> Consumer {
-        for (producer, count) in &self.lock_state().visible_counts {
+        for (producer, count) in &self.state.lock().visible_counts {
             state_log.in_place(Place::Recovered).record_value(producer, Some(count.to_string()));
         }
         Consumer { state_log, ..self }
@@ -70,14 +71,14 @@ impl Consumer {
             place = journal.last_write();
             journal.sync().await?;
         }
-        if raise_count(&mut self.lock_state().visible_counts, producer, count) {
+        if raise_count(&mut self.state.lock().visible_counts, producer, count) {
             self.state_log.in_place(place).record_value(producer, Some(count.to_string()));
         }
         Ok(())
     }
 
     fn append_count(&self, producer: &Arc<str>, count: u64) -> Result<(), DiskError> {
-        let mut state = self.lock_state();
+        let mut state = self.state.lock();
         let mut received_counts = state.received_counts.clone();
         if raise_count(&mut received_counts, producer, count) {
             if let Some(journal) = &self.journal {
@@ -91,16 +92,12 @@ impl Consumer {
     /// Returns the count for `producer`, or zero if no count has been received.
     pub(super) fn count(&self, producer: &str) -> u64 {
         self.state_log.report_read(producer);
-        self.lock_state().visible_counts.get(producer).copied().unwrap_or_default()
+        self.state.lock().visible_counts.get(producer).copied().unwrap_or_default()
     }
 
     /// Returns the sum of the counts of all producers.
     pub(super) fn total(&self) -> u64 {
-        self.lock_state().visible_counts.values().sum()
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock().visible_counts.values().sum()
     }
 }
 

@@ -1,13 +1,14 @@
 //! The producer counts the pings that this node has sent.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::sometimes;
 
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
+use crate::sync::Mutex;
 
 /// One node's producer. Clones share the same state.
 #[derive(Clone, Debug)]
@@ -86,6 +87,6 @@ impl Producer {
     }
 
     fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock()
     }
 }

@@ -10,7 +10,6 @@ use super::producer::Producer;
 use super::{PING_COUNT_LABEL, PingPongNode, api};
 use crate::membership::Membership;
 use crate::net::peers::Peers;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 
@@ -28,8 +27,7 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
         let pinger = PingPongNode {
             node_id: node.id.clone(),
             producer: Producer::open(&node.disk, durability.persist_producer)?,
-            consumer: Consumer::open(&node.disk, durability.persist_consumer)?
-                .reporting_to(StateLog::new(&node.id, &node.board)),
+            consumer: Consumer::open(&node.disk, durability.persist_consumer)?.reporting_to(node.state_log()),
             members,
             peers: Peers::new(&node),
             monitor: node.board.clone(),

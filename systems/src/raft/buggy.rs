@@ -1,169 +1,153 @@
 //! Buggy variants of Raft. Each variant disables one safety rule but still claims linearizability.
 
 use super::{RAFT, SafetyRule, SafetyRules, node};
-use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{
-    DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
+    DUPLICATE_EXECUTION_ANOMALIES, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
-use crate::system::{System, claims};
+use crate::system::{System, claims, fixed_in};
+
+/// The correct system with its claim marked as weakened, so that the checkers must refute the claim.
+const WEAKENED: System = System { claims: claims::WEAKENED_LINEARIZABLE, ..RAFT };
 
 /// A buggy variant in which each node serves reads from its local state.
 pub const RAFT_STALE_READ: System = System {
     name: "raft-stale-read",
     about: "`raft`, but every node serves reads from its local state",
     gives_up: "fresh reads",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that any node serves reads from its local state without contacting \
                     the leader.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Serve a read only after a majority has confirmed the leader and the commit index has been \
-                     applied (the read index protocol).",
-            variant: Some("raft"),
-            cost: "One round trip per batch of reads, and no reads on the minority side of a partition.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            STALE_READ_ANOMALIES,
+            "Serve a read only after a majority has confirmed the leader and the commit index has been \
+             applied (the read index protocol).",
+            "One round trip per batch of reads, and no reads on the minority side of a partition.",
+        )],
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::ReadFromLeader)),
-    ..RAFT
+    ..WEAKENED
 };
 
-pub(crate) const RAFT_STALE_READ_FLAW: Flaw = Flaw {
-    variant: &RAFT_STALE_READ,
-    kind: FlawKind::TradeOff,
-    correct_system: "raft",
-    description: "every node serves reads from its local state without asking the leader",
-    source: source_file!("raft/node.rs"),
-    triggers: &[Trigger { workload: "register", nemesis: "none", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const RAFT_STALE_READ_FLAW: Flaw = Flaw::trade_off(
+    &RAFT_STALE_READ,
+    "raft",
+    "every node serves reads from its local state without asking the leader",
+    source_file!("raft/node.rs"),
+    &[Trigger::new("register", "none", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which a node votes and acknowledges entries before syncing them to disk.
 pub const RAFT_NO_FSYNC: System = System {
     name: "raft-no-fsync",
     about: "`raft`, but the log is synced only once per second, and responses do not wait for it",
     gives_up: "durability: acknowledged writes are lost when several nodes lose power",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that nodes send votes and acknowledgments before syncing them to \
                     disk.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Sync the log to disk before sending any message that depends on it.",
-            variant: Some("raft"),
-            cost: "One fsync before every vote and every acknowledgment.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            LOST_WRITE_ANOMALIES,
+            "Sync the log to disk before sending any message that depends on it.",
+            "One fsync before every vote and every acknowledgment.",
+        )],
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::SyncBeforeSend)),
-    ..RAFT
+    ..WEAKENED
 };
 
-pub(crate) const RAFT_NO_FSYNC_FLAW: Flaw = Flaw {
-    variant: &RAFT_NO_FSYNC,
-    kind: FlawKind::Bug,
-    correct_system: "raft",
-    description: "nodes respond before syncing their log to disk",
-    source: source_file!("raft/node.rs"),
-    triggers: &[Trigger {
-        workload: "register",
-        nemesis: "power-loss",
-        anomalies: &["lost", "stale-read", "non-linearizable"],
-    }],
-};
+pub(crate) const RAFT_NO_FSYNC_FLAW: Flaw = Flaw::bug(
+    &RAFT_NO_FSYNC,
+    "raft",
+    "nodes respond before syncing their log to disk",
+    source_file!("raft/node.rs"),
+    &[Trigger::new("register", "power-loss", &["lost", "stale-read", "non-linearizable"])],
+);
 
 /// A buggy variant in which the leader responds before a majority has the entry.
 pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     name: "raft-reply-before-commit",
     about: "`raft`, but the leader acknowledges a write before it is committed",
     gives_up: "durability: acknowledged writes can be lost when the leader changes",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that the leader responds as soon as the command is in its own log.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Acknowledge a write only after a majority has the entry on disk.",
-            variant: Some("raft"),
-            cost: "One round trip to a majority before every response.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            LOST_WRITE_ANOMALIES,
+            "Acknowledge a write only after a majority has the entry on disk.",
+            "One round trip to a majority before every response.",
+        )],
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::CommitBeforeReply)),
-    ..RAFT
+    ..WEAKENED
 };
 
-pub(crate) const RAFT_REPLY_BEFORE_COMMIT_FLAW: Flaw = Flaw {
-    variant: &RAFT_REPLY_BEFORE_COMMIT,
-    kind: FlawKind::Bug,
-    correct_system: "raft",
-    description: "the leader responds before a majority has stored the request",
-    source: source_file!("raft/node.rs"),
-    triggers: &[
-        Trigger { workload: "register", nemesis: "partition,crash", anomalies: bugs::STALE_READS },
-        Trigger { workload: "append", nemesis: "partition,crash", anomalies: bugs::LOST_APPENDS },
+pub(crate) const RAFT_REPLY_BEFORE_COMMIT_FLAW: Flaw = Flaw::bug(
+    &RAFT_REPLY_BEFORE_COMMIT,
+    "raft",
+    "the leader responds before a majority has stored the request",
+    source_file!("raft/node.rs"),
+    &[
+        Trigger::new("register", "partition,crash", bugs::STALE_READS),
+        Trigger::new("append", "partition,crash", bugs::LOST_APPENDS),
     ],
-};
+);
 
 /// A buggy variant whose commit quorum is one node short of a majority.
 pub const RAFT_MINORITY_COMMIT: System = System {
     name: "raft-minority-commit",
     about: "`raft`, but the commit quorum is one node short of a majority",
     gives_up: "durability: a new leader can be elected without the committed entries",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that the commit quorum is too small. In a cluster of five nodes, the \
                     leader and one follower can commit a command.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Commit an entry only when a majority has it. Any two majorities overlap in at least one node.",
-            variant: Some("raft"),
-            cost: "Each commit waits for one more follower.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            LOST_WRITE_ANOMALIES,
+            "Commit an entry only when a majority has it. Any two majorities overlap in at least one node.",
+            "Each commit waits for one more follower.",
+        )],
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::MajorityCommits)),
-    ..RAFT
+    ..WEAKENED
 };
 
-pub(crate) const RAFT_MINORITY_COMMIT_FLAW: Flaw = Flaw {
-    variant: &RAFT_MINORITY_COMMIT,
-    kind: FlawKind::Bug,
-    correct_system: "raft",
-    description: "the leader commits an entry when one node fewer than a majority has it",
-    source: source_file!("raft/replication.rs"),
-    triggers: &[Trigger { workload: "register", nemesis: "partition", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const RAFT_MINORITY_COMMIT_FLAW: Flaw = Flaw::bug(
+    &RAFT_MINORITY_COMMIT,
+    "raft",
+    "the leader commits an entry when one node fewer than a majority has it",
+    source_file!("raft/replication.rs"),
+    &[Trigger::new("register", "partition", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which a node votes for the first candidate, even if the candidate's log is outdated.
 pub const RAFT_ANY_LEADER: System = System {
     name: "raft-any-leader",
     about: "`raft`, but voters do not check that the candidate's log is up to date",
     gives_up: "durability: a leader with an outdated log overwrites committed entries",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that a node votes for the first candidate in each term, regardless \
                     of the candidate's log.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Vote only for a candidate whose log is at least as up to date as the voter's log (Raft paper, \
-                     section 5.4.1).",
-            variant: Some("raft"),
-            cost: "Each vote request carries the candidate's last log index and term.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            LOST_WRITE_ANOMALIES,
+            "Vote only for a candidate whose log is at least as up to date as the voter's log (Raft paper, \
+             section 5.4.1).",
+            "Each vote request carries the candidate's last log index and term.",
+        )],
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::CompareLogs)),
-    ..RAFT
+    ..WEAKENED
 };
 
-pub(crate) const RAFT_ANY_LEADER_FLAW: Flaw = Flaw {
-    variant: &RAFT_ANY_LEADER,
-    kind: FlawKind::Bug,
-    correct_system: "raft",
-    description: "nodes vote for a candidate without checking that its log is up to date",
-    source: source_file!("raft/election.rs"),
-    triggers: &[Trigger { workload: "register", nemesis: "partition,crash", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const RAFT_ANY_LEADER_FLAW: Flaw = Flaw::bug(
+    &RAFT_ANY_LEADER,
+    "raft",
+    "nodes vote for a candidate without checking that its log is up to date",
+    source_file!("raft/election.rs"),
+    &[Trigger::new("register", "partition,crash", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which a retried command takes effect twice.
 pub const RAFT_REPEATS: System = System {
@@ -171,27 +155,24 @@ pub const RAFT_REPEATS: System = System {
     about: "`raft` without deduplication, so a retried command is applied twice",
     gives_up: "exactly-once execution: redirects are counted twice, and a successful compare-and-set can be reported \
                as failed",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that the state machine does not detect duplicate commands in the log.",
-        failures: &[FailureMode {
-            anomalies: DUPLICATE_EXECUTION_ANOMALIES,
-            steps: &[],
-            remedy: "Store each result by session and command number, and return it for a duplicate (Raft \
-                     dissertation, section 6.3).",
-            variant: Some("raft"),
-            cost: "The replicated state must include the results of all commands that may still be retried.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            DUPLICATE_EXECUTION_ANOMALIES,
+            "Store each result by session and command number, and return it for a duplicate (Raft \
+             dissertation, section 6.3).",
+            "The replicated state must include the results of all commands that may still be retried.",
+        )],
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::DeduplicateCommands)),
-    ..RAFT
+    ..WEAKENED
 };
 
-pub(crate) const RAFT_REPEATS_FLAW: Flaw = Flaw {
-    variant: &RAFT_REPEATS,
-    kind: FlawKind::Bug,
-    correct_system: "raft",
-    description: "the state machine does not check for duplicates",
-    source: source_file!("raft/node.rs"),
-    triggers: &[Trigger { workload: "counter", nemesis: "duplication", anomalies: bugs::OVERCOUNTS }],
-};
+pub(crate) const RAFT_REPEATS_FLAW: Flaw = Flaw::bug(
+    &RAFT_REPEATS,
+    "raft",
+    "the state machine does not check for duplicates",
+    source_file!("raft/node.rs"),
+    &[Trigger::new("counter", "duplication", bugs::OVERCOUNTS)],
+);

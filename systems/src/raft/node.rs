@@ -4,7 +4,7 @@
 //! Events in the same batch share one sync and one message to each peer.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -37,6 +37,7 @@ use crate::node::watched::WatchedValue;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
 use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
+use crate::sync::Mutex;
 
 /// The timeout for a request to a peer.
 const PEER_TIMEOUT: Duration = Duration::from_millis(500);
@@ -124,7 +125,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         } else {
             ReadKind::BeforeLog
         };
-        let links = service.into_link_store(read_kind, state_machine.clone());
+        let links = RaftLinks { service, read_kind, local_state: state_machine.clone() };
         node.board.check_recovered_vote(&node.id, recovered_state.ballot.term, recovered_state.ballot.vote.as_ref());
         let mut raft = Raft::start(
             node.id.clone(),
@@ -138,7 +139,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             raft.election_deadline += 2 * raft.election_timeout.minimum();
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
-        let state_log = StateLog::new(&node.id, &node.board);
+        let state_log = node.state_log();
         let causes = BatchCauses::new(node.net.item_operations());
         for (index, entry) in state_log.while_recording(raft.log.entries()) {
             let parents = causes.for_entry(Parents::of_start(), entry);
@@ -348,7 +349,7 @@ impl Replica {
     fn speculative_state_before(&mut self, index: u64) -> &mut StateMachine {
         let (raft, applied_index, state_machine) = (&self.raft, self.applied_index, &self.state_machine);
         self.speculative_state.get_or_insert_with(|| {
-            let mut state = state_machine.lock().expect("the mutex is not poisoned").clone();
+            let mut state = state_machine.lock().clone();
             for index in applied_index + 1..index {
                 if let Some(command) = raft.log.get(index).and_then(|entry| entry.command.as_ref()) {
                     state.apply(command);
@@ -407,7 +408,7 @@ impl Replica {
 
     /// Applies newly committed entries, and replies to the commands and reads that were waiting for them.
     fn apply_committed(&mut self) {
-        let mut state_machine = self.state_machine.lock().expect("the mutex is not poisoned");
+        let mut state_machine = self.state_machine.lock();
         if self.applied_index < self.raft.log.compacted_index() {
             state_machine.restore(&self.raft.log.snapshot().state, &self.state_log);
             self.applied_index = self.raft.log.compacted_index();
@@ -456,7 +457,7 @@ impl Replica {
         }
 
         sometimes!("a node takes a snapshot");
-        let state = self.state_machine.lock().expect("the mutex is not poisoned").to_snapshot();
+        let state = self.state_machine.lock().to_snapshot();
         let mut records = self.raft.compact(self.applied_index, state);
         records.push(Record::Incarnation(self.incarnation));
         self.journal.rewrite(&records)

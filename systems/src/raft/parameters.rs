@@ -10,8 +10,8 @@ use super::RAFT;
 use super::buggy::RAFT_STALE_READ;
 use super::consensus::ElectionTimeout;
 use crate::node::Node;
-use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{Claim, Level, Offer, System, baseline_faults_without, claims};
+use crate::system::description::{STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{Level, Offer, System, claims, fixed_in};
 
 const ELECTION_TIMEOUT: Parameter = Parameter {
     name: "election-timeout",
@@ -44,17 +44,16 @@ const WITH_LOCAL_READS: System = System {
 /// A pause does not break the lease, because the clock keeps running and the leader reads it after the request arrives.
 const WITH_LEASE_READS: System = System {
     gives_up: "availability without a majority and during an election, and fresh reads if the leader's clock falls behind",
-    claims: &[Claim { level: Level::Linearizable, under: &baseline_faults_without("skew"), weakened: false }],
+    claims: &[claims::holds(Level::Linearizable, claims::WITHOUT_SKEW)],
     story: SystemDescription {
         mechanism: "This variant is Raft with a leader lease. Each heartbeat that a majority acknowledges extends the \
                     lease. While its clock shows a valid lease, the leader serves reads from its own state.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Confirm the leadership with a majority before each read (`reads=read-index`).",
-            variant: Some("raft"),
-            cost: "One round trip to a majority per batch of reads.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            STALE_READ_ANOMALIES,
+            "Confirm the leadership with a majority before each read (`reads=read-index`).",
+            "One round trip to a majority per batch of reads.",
+        )],
     },
     ..RAFT
 };

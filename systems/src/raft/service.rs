@@ -1,7 +1,7 @@
 //! Lets any node serve any request by forwarding it to the leader and retrying until a timeout. Retries are safe
 //! because the state machine deduplicates commands (`super::state_machine`).
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use netsplit_runtime::causes::ItemOperations;
@@ -20,6 +20,7 @@ use crate::node::{Node, spawn};
 use crate::shortener::commands::{CommandExecutor, unexpected_outcome};
 use crate::shortener::session::SequenceNumbers;
 use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
+use crate::sync::Mutex;
 
 /// The total time for which a request is retried. It is shorter than the client's timeout and longer than most
 /// elections.
@@ -60,13 +61,8 @@ impl Service {
             current_leader,
             sequence_numbers: SequenceNumbers::default(),
             proposals: node.net.item_operations(),
-            state_log: StateLog::new(&node.id, &node.board),
+            state_log: node.state_log(),
         }
-    }
-
-    /// Converts the service into a link store. `local_state` is the node's own state machine.
-    pub(super) fn into_link_store(self, read_kind: ReadKind, local_state: Arc<Mutex<StateMachine>>) -> RaftLinks {
-        RaftLinks { service: self, read_kind, local_state }
     }
 
     /// Replicates a command through the leader and returns its outcome.
@@ -138,16 +134,17 @@ async fn wait_for_leader(leader_updates: &mut Subscriber<Option<Arc<str>>>, dead
 /// A link store backed by the replicated log.
 #[derive(Clone)]
 pub(crate) struct RaftLinks {
-    service: Service,
-    read_kind: ReadKind,
-    local_state: Arc<Mutex<StateMachine>>,
+    pub(super) service: Service,
+    pub(super) read_kind: ReadKind,
+    /// The node's own state machine.
+    pub(super) local_state: Arc<Mutex<StateMachine>>,
 }
 
 impl RaftLinks {
     /// Returns this node's own state, for a read of the link `code`.
     fn read_locally(&self, code: &str) -> MutexGuard<'_, StateMachine> {
         self.service.state_log.report_read(code);
-        self.local_state.lock().expect("the mutex is not poisoned")
+        self.local_state.lock()
     }
 
     /// Returns this node's ID and incarnation number.

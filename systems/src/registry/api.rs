@@ -4,7 +4,7 @@
 use axum::Router;
 use axum::extract::{Extension, Path};
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Response, Result};
 use axum::routing::put;
 
 use super::{NameRegistry, RegistrationOutcome};
@@ -23,18 +23,14 @@ async fn register<N: NameRegistry>(
     Extension(registry): Extension<N>,
     Path(name): Path<String>,
     process: String,
-) -> Response {
-    match registry.register(&name, &process).await {
-        Ok(RegistrationOutcome::Granted) => json::response(&process),
-        Ok(RegistrationOutcome::AlreadyHeld(holder)) => (StatusCode::CONFLICT, json::response(&holder)).into_response(),
-        Err(error) => error.into_response(),
-    }
+) -> Result<Response> {
+    Ok(match registry.register(&name, &process).await? {
+        RegistrationOutcome::Granted => json::response(&process),
+        RegistrationOutcome::AlreadyHeld(holder) => (StatusCode::CONFLICT, json::response(&holder)).into_response(),
+    })
 }
 
 /// Calls the named process and responds with its identity, or with `null` if the name is not registered.
-async fn call<N: NameRegistry>(Extension(registry): Extension<N>, Path(name): Path<String>) -> Response {
-    match registry.call(&name).await {
-        Ok(process) => json::response(&process),
-        Err(error) => error.into_response(),
-    }
+async fn call<N: NameRegistry>(Extension(registry): Extension<N>, Path(name): Path<String>) -> Result<Response> {
+    Ok(json::response(&registry.call(&name).await?))
 }

@@ -14,9 +14,9 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{Offer, System, claims};
+use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::description::SystemDescription;
+use crate::system::{Offer, System, claims, fixed_in};
 
 /// The available registry. Each name has a single holder soon after the network heals.
 pub const REGISTRY: System = System {
@@ -32,14 +32,13 @@ pub const REGISTRY: System = System {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. When two holders discover each other, the holder on the node whose name sorts \
                     first keeps the name. The other holder is stopped.",
-        failures: &[FailureMode {
-            anomalies: &["two-holders"],
-            steps: &[],
-            remedy: "Register names through consensus, so that a majority agrees on each holder.",
-            variant: Some("registry-raft"),
-            cost: "The minority side of a partition cannot register or call names. A name stays reserved while its \
-                   node is down.",
-        }],
+        failures: &[fixed_in(
+            "registry-raft",
+            &["two-holders"],
+            "Register names through consensus, so that a majority agrees on each holder.",
+            "The minority side of a partition cannot register or call names. A name stays reserved while its \
+             node is down.",
+        )],
     },
     start: |node| start(node, ConflictPolicy::Resolved),
 };
@@ -53,27 +52,25 @@ pub const REGISTRY_UNRESOLVED: System = System {
     story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. Nodes never check for conflicting registrations.",
-        failures: &[FailureMode {
-            anomalies: &["divergence"],
-            steps: &[],
-            remedy: "Check for conflicts whenever a node connects or broadcasts its names, and stop all holders but \
-                     one.",
-            variant: Some("registry"),
-            cost: "The stopped processes lose their state.",
-        }],
+        failures: &[fixed_in(
+            "registry",
+            &["divergence"],
+            "Check for conflicts whenever a node connects or broadcasts its names, and stop all holders but \
+             one.",
+            "The stopped processes lose their state.",
+        )],
     },
     start: |node| start(node, ConflictPolicy::Ignored),
     ..REGISTRY
 };
 
-pub(crate) const REGISTRY_UNRESOLVED_FLAW: Flaw = Flaw {
-    variant: &REGISTRY_UNRESOLVED,
-    kind: FlawKind::Bug,
-    correct_system: "registry",
-    description: "name conflicts are never resolved",
-    source: source_file!("registry/available.rs"),
-    triggers: &[Trigger { workload: "names", nemesis: "partition", anomalies: &["divergence"] }],
-};
+pub(crate) const REGISTRY_UNRESOLVED_FLAW: Flaw = Flaw::bug(
+    &REGISTRY_UNRESOLVED,
+    "registry",
+    "name conflicts are never resolved",
+    source_file!("registry/available.rs"),
+    &[Trigger::new("names", "partition", &["divergence"])],
+);
 
 /// The policy for two processes that hold the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -164,7 +161,7 @@ impl NameRegistry for Registry {
 
 fn start(node: Node, conflict_policy: ConflictPolicy) -> NodeFuture {
     Box::pin(async move {
-        let state_log = StateLog::new(&node.id, &node.board);
+        let state_log = node.state_log();
         let registry = Registry { roster: Roster::start(&node, DeadNodePolicy::Remove).await?, state_log };
         // Deliberate bug in `registry-unresolved`.
         if conflict_policy == ConflictPolicy::Resolved {

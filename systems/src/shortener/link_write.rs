@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// A write to one link.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Write {
+pub enum Write {
     Create {
         code: String,
         url: String,

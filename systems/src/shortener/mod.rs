@@ -57,6 +57,8 @@ use async_trait::async_trait;
 use netsplit_runtime::annotations::storage::StoredValue;
 use serde::{Deserialize, Serialize};
 
+use link_write::Write;
+
 /// The destination of a link.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Target {
@@ -153,17 +155,17 @@ pub trait Links: Send + Sync + 'static {
 
     /// Creates a link from `alias` to `url`. The write is rejected if the alias exists, regardless of its target.
     async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        unsupported("claiming an alias")
+        self.write_link(Write::Claim { alias: alias.into(), url: url.into() }).await
     }
 
     /// Changes the target of an existing link.
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        unsupported("re-targeting a link")
+        self.write_link(Write::Retarget { code: code.into(), url: url.into() }).await
     }
 
     /// Changes a link's target to `new` if the current target is `old`.
     async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
-        unsupported("If-Match")
+        self.write_link(Write::CompareAndSet { code: code.into(), old: old.into(), new: new.into() }).await
     }
 
     /// Returns the number of times that a link was followed.
@@ -173,12 +175,26 @@ pub trait Links: Send + Sync + 'static {
 
     /// Deletes an existing link.
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        unsupported("deleting a link")
+        self.write_link(Write::Delete { code: code.into() }).await
     }
 
     /// Deletes a link if its current target is `old`. The results are those of [`Links::compare_and_set`].
     async fn compare_and_delete(&self, code: &str, old: &str) -> Result<WriteResult, Unavailable> {
-        unsupported("a conditional delete")
+        self.write_link(Write::CompareAndDelete { code: code.into(), old: old.into() }).await
+    }
+
+    /// Executes a write. A built-in store that passes all writes on as messages implements this method instead of the
+    /// method of each write.
+    #[doc(hidden)]
+    async fn write_link(&self, write: Write) -> Result<WriteResult, Unavailable> {
+        match write {
+            Write::Create { code, url } => self.create(&code, &url).await,
+            Write::Claim { .. } => unsupported("claiming an alias"),
+            Write::Retarget { .. } => unsupported("re-targeting a link"),
+            Write::CompareAndSet { .. } => unsupported("If-Match"),
+            Write::Delete { .. } => unsupported("deleting a link"),
+            Write::CompareAndDelete { .. } => unsupported("a conditional delete"),
+        }
     }
 
     /// Runs micro-operations as one transaction.

@@ -5,8 +5,8 @@
 //! retried command could undo those writes. The `redis` crate's `ConnectionManager` and sentinel client are not used,
 //! because they depend on the real clock or real randomness.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use ::redis::aio::MultiplexedConnection;
@@ -20,6 +20,7 @@ use super::Unavailable;
 use crate::annotations::failures::FailureReason;
 use crate::net::Net;
 use crate::node::{Node, REDIS_HOST, REDIS_PORT, spawn};
+use crate::sync::Mutex;
 
 netsplit_runtime::hooks_of!("redis");
 
@@ -54,10 +55,10 @@ impl Pool {
     /// Takes an idle connection or opens a new connection. An error means that nothing was sent.
     pub(crate) async fn acquire(&self) -> Result<PooledConnection<'_>, Unavailable> {
         if self.discards_closed {
-            self.idle().retain(|connection| !connection.is_closed.load(Ordering::Relaxed));
+            self.idle_connections.lock().retain(|connection| !connection.is_closed.load(Ordering::Relaxed));
         }
 
-        let idle_connection = self.idle().pop();
+        let idle_connection = self.idle_connections.lock().pop();
         let connection = match idle_connection {
             Some(connection) => connection,
             None => self.connect().await?,
@@ -98,13 +99,9 @@ impl Pool {
     fn handle_error(&self, error: &RedisError) -> Unavailable {
         if self.discards_closed && error.is_connection_dropped() {
             sometimes!("a broken connection empties the pool");
-            self.idle().clear();
+            self.idle_connections.lock().clear();
         }
         classify_error(error)
-    }
-
-    fn idle(&self) -> MutexGuard<'_, Vec<Connection>> {
-        self.idle_connections.lock().expect("the mutex is not poisoned")
     }
 }
 
@@ -128,7 +125,7 @@ impl PooledConnection<'_> {
 
     /// Returns the connection to the pool. Call this only after all replies have arrived.
     pub(crate) fn release(self) {
-        self.pool.idle().push(self.connection);
+        self.pool.idle_connections.lock().push(self.connection);
     }
 }
 

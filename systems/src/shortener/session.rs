@@ -3,7 +3,9 @@
 //! that older outcomes can be discarded.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use crate::sync::Mutex;
 
 /// Allocates the sequence numbers of one session. Clones share the same sequence.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +27,7 @@ pub(crate) struct PendingCommand {
 impl SequenceNumbers {
     /// Allocates a sequence number for a new command. Also returns the lowest number that is still pending.
     pub(crate) fn next(&self) -> (PendingCommand, u64) {
-        let mut state = self.0.lock().expect("the mutex is not poisoned");
+        let mut state = self.0.lock();
         state.last_number += 1;
         let number = state.last_number;
         state.pending_numbers.insert(number);
@@ -36,7 +38,7 @@ impl SequenceNumbers {
 
 impl Drop for PendingCommand {
     fn drop(&mut self) {
-        self.allocator.0.lock().expect("the mutex is not poisoned").pending_numbers.remove(&self.number);
+        self.allocator.0.lock().pending_numbers.remove(&self.number);
     }
 }
 

@@ -12,7 +12,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::transaction::{TransactionView, Write, accessed_codes, written_codes};
-use super::{FencedWriteResult, LockResult, MicroOperation, TransactionResult, WriteResult, describe_link};
+use super::{
+    FencedWriteResult, LockResult, MicroOperation, TransactionResult, WriteResult, create_result, describe_link,
+};
 use crate::annotations::storage::StoredValue;
 use crate::node::monitor::states::StateLog;
 
@@ -69,6 +71,38 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Returns the code of the link or the name of the lock. For a transaction, this is the first code.
+    pub(crate) fn key(&self) -> &str {
+        match self {
+            Command::Create { code, .. }
+            | Command::Retarget { code, .. }
+            | Command::CompareAndSet { code, .. }
+            | Command::IfTarget { code, .. }
+            | Command::Follow { code }
+            | Command::Look { code }
+            | Command::RetargetFenced { code, .. }
+            | Command::Delete { code } => code,
+            Command::Claim { alias, .. } => alias,
+            Command::Lock { name } | Command::Unlock { name, .. } => name,
+            Command::Transact(micro_operations) => {
+                accessed_codes(micro_operations).first().copied().unwrap_or_default()
+            }
+        }
+    }
+
+    /// Returns the result of a plain write that leaves its link unchanged, or `None` if the write takes effect.
+    pub(crate) fn result_without_change(&self, current_url: Option<String>) -> Option<WriteResult> {
+        match (self, current_url) {
+            (Command::Create { url, .. }, current_url @ Some(_)) => Some(create_result(current_url, url)),
+            (Command::Claim { .. }, current_url @ Some(_)) => Some(WriteResult::Refused(current_url)),
+            (Command::Retarget { .. }, None) => Some(WriteResult::Absent),
+            (Command::CompareAndSet { old, .. }, current_url) if current_url.as_ref() != Some(old) => {
+                Some(WriteResult::Refused(current_url))
+            }
+            _ => None,
+        }
+    }
+
     /// Returns the code and the new target, if this command sets the target of one link.
     pub(crate) fn written_link(&self) -> Option<(&str, &str)> {
         match self {
@@ -107,16 +141,9 @@ impl Command {
     /// Returns the codes of the links that this command may change.
     pub(crate) fn affected_codes(&self) -> BTreeSet<&str> {
         match self {
-            Command::Create { code, .. }
-            | Command::Claim { alias: code, .. }
-            | Command::Retarget { code, .. }
-            | Command::CompareAndSet { code, .. }
-            | Command::IfTarget { code, .. }
-            | Command::Follow { code }
-            | Command::RetargetFenced { code, .. }
-            | Command::Delete { code } => BTreeSet::from([code.as_str()]),
             Command::Transact(micro_operations) => written_codes(micro_operations),
             Command::Look { .. } | Command::Lock { .. } | Command::Unlock { .. } => BTreeSet::new(),
+            _ => BTreeSet::from([self.key()]),
         }
     }
 }
@@ -264,24 +291,12 @@ impl StateMachine {
 
     fn execute(&mut self, command: &Command) -> Outcome {
         match command {
-            Command::Create { code, url } => Outcome::Written(match self.target(code) {
-                Some(current_url) if current_url != *url => WriteResult::Refused(Some(current_url)),
-                Some(_) => WriteResult::Done,
-                None => self.set_target(code, url),
-            }),
-            Command::Claim { alias, url } => Outcome::Written(match self.target(alias) {
-                Some(current_url) => WriteResult::Refused(Some(current_url)),
-                None => self.set_target(alias, url),
-            }),
-            Command::Retarget { code, url } => Outcome::Written(match self.links.get(code) {
-                Some(_) => self.set_target(code, url),
-                None => WriteResult::Absent,
-            }),
-            Command::CompareAndSet { code, old: expected_url, new: new_url } => {
-                Outcome::Written(match self.target(code) {
-                    Some(current_url) if current_url == *expected_url => self.set_target(code, new_url),
-                    current_url => WriteResult::Refused(current_url),
-                })
+            Command::Create { code, url }
+            | Command::Claim { alias: code, url }
+            | Command::Retarget { code, url }
+            | Command::CompareAndSet { code, new: url, .. } => {
+                let result = command.result_without_change(self.target(code));
+                Outcome::Written(result.unwrap_or_else(|| self.set_target(code, url)))
             }
             Command::Follow { code } => Outcome::Target(self.links.get_mut(code).map(|link| {
                 link.redirects += 1;

@@ -5,7 +5,7 @@
 //! off.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use netsplit_runtime::annotations::storage::Place;
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// The IDs of the jobs that a child has completed.
 pub(super) type JobIds = BTreeSet<u64>;
@@ -68,12 +69,10 @@ impl ChildStore {
     pub(super) fn open(disk: &Disk, resume_children: bool) -> Result<ChildStore, JournalError> {
         let (journal, records) = Journal::open(disk, "children")?;
         let latest_states: BTreeMap<String, PersistentChild> = records.into_iter().collect();
-        let restore = |persistent_state: PersistentChild| PersistentChild {
-            runs: persistent_state.runs && resume_children,
-            ..persistent_state
-        };
-        let records: Vec<(String, PersistentChild)> =
-            latest_states.into_iter().map(|(name, persistent_state)| (name, restore(persistent_state))).collect();
+        let mut records = Vec::from_iter(latest_states);
+        for (_, persistent_state) in &mut records {
+            persistent_state.runs &= resume_children;
+        }
         journal.rewrite(&records)?;
         let children =
             records.into_iter().map(|(name, persistent_state)| (name, Child { persistent_state, ..Child::default() }));
@@ -82,7 +81,7 @@ impl ChildStore {
 
     /// Reports the jobs of the recovered children, and every later change, to `state_log`.
     pub(super) fn reporting_to(self, state_log: StateLog) -> ChildStore {
-        for (name, child) in self.state().iter() {
+        for (name, child) in self.state.lock().iter() {
             state_log.in_place(Place::Recovered).record_value(name, Some(child.persistent_state.describe()));
             if !child.persistent_state.runs {
                 state_log.report_decision(Some(name), format!("restarted and kept \"{name}\" only as a backup"));
@@ -93,7 +92,7 @@ impl ChildStore {
 
     /// Returns the names of all known children and the names of the children that run on this node.
     pub(super) fn known_and_running_names(&self) -> (BTreeSet<String>, BTreeSet<String>) {
-        let state = self.state();
+        let state = self.state.lock();
         let running_names =
             state.iter().filter(|(_, child)| child.persistent_state.runs).map(|(name, _)| name.clone()).collect();
         (state.keys().cloned().collect(), running_names)
@@ -101,7 +100,7 @@ impl ChildStore {
 
     /// Returns the record for a child, whether or not it runs on this node.
     pub(super) fn get(&self, name: &str) -> Child {
-        self.state().get(name).cloned().unwrap_or_default()
+        self.state.lock().get(name).cloned().unwrap_or_default()
     }
 
     /// Starts a child from the state that this node has.
@@ -149,7 +148,7 @@ impl ChildStore {
 
     /// Records that the node `backup_node` has a backup of `jobs`. Does nothing if the child's jobs have changed since.
     pub(super) fn mark_backed_up(&self, name: &str, jobs: &JobIds, backup_node: Arc<str>) {
-        if let Some(child) = self.state().get_mut(name).filter(|child| child.persistent_state.done == *jobs) {
+        if let Some(child) = self.state.lock().get_mut(name).filter(|child| child.persistent_state.done == *jobs) {
             child.backup_node = Some(backup_node);
         }
     }
@@ -160,7 +159,7 @@ impl ChildStore {
     }
 
     fn update<R>(&self, name: &str, apply_change: impl FnOnce(&mut Child) -> R) -> Result<R, DiskError> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let mut child = state.get(name).cloned().unwrap_or_default();
         let old_state = child.persistent_state.clone();
         let result = apply_change(&mut child);
@@ -173,10 +172,6 @@ impl ChildStore {
         }
         state.insert(name.to_owned(), child);
         Ok(result)
-    }
-
-    fn state(&self) -> MutexGuard<'_, BTreeMap<String, Child>> {
-        self.state.lock().expect("the mutex is not poisoned")
     }
 }
 

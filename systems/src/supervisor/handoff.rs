@@ -73,10 +73,10 @@ impl Supervisor {
     /// Spawns a task for a child, unless a task for that child is already running.
     fn spawn_for_child(&self, child: &str, task: impl Future<Output = ()> + 'static) {
         let (busy_children, child) = (self.busy_children.clone(), child.to_owned());
-        if busy_children.lock().expect("the mutex is not poisoned").insert(child.clone()) {
+        if busy_children.lock().insert(child.clone()) {
             spawn(async move {
                 task.await;
-                busy_children.lock().expect("the mutex is not poisoned").remove(&child);
+                busy_children.lock().remove(&child);
             });
         }
     }

@@ -47,7 +47,7 @@ mod tests;
 pub use netsplit_runtime::clients::supervisor as client;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -57,9 +57,9 @@ use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterRes
 use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::InvariantMonitor;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
+use crate::sync::Mutex;
 use crate::system::description::SystemDescription;
 use crate::system::{Offer, System, claims};
 use buggy::Rule;
@@ -173,8 +173,8 @@ impl Supervisor {
 fn start(node: Node, disabled_rule: Option<Rule>) -> NodeFuture {
     Box::pin(async move {
         // Deliberate bug in `supervisor-no-resume`.
-        let children = ChildStore::open(&node.disk, disabled_rule != Some(Rule::ResumeChildren))?
-            .reporting_to(StateLog::new(&node.id, &node.board));
+        let children =
+            ChildStore::open(&node.disk, disabled_rule != Some(Rule::ResumeChildren))?.reporting_to(node.state_log());
         let recovered_job_version = |job: &str| {
             let (child, job) = job.rsplit_once('/')?;
             children.get(child).persistent_state.done.contains(&job.parse().ok()?).then_some((1, 0))

@@ -2,9 +2,10 @@
 //! child to a node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crate::hash_ring::HashRing;
+use crate::sync::Mutex;
 
 /// One node's view of the cluster.
 #[derive(Clone, Debug)]
@@ -66,19 +67,12 @@ impl ClusterView {
 
 /// Caches the hash ring for the most recent set of nodes, because building a ring is slow. Clones share the same cache.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RingCache(Arc<Mutex<CachedRing>>);
+pub(super) struct RingCache(Arc<Mutex<Option<CachedRing>>>);
 
 #[derive(Debug)]
 struct CachedRing {
     nodes: Vec<Arc<str>>,
     ring: Arc<HashRing>,
-}
-
-/// Creates an empty ring.
-impl Default for CachedRing {
-    fn default() -> CachedRing {
-        CachedRing { nodes: Vec::new(), ring: Arc::new(HashRing::new(&[])) }
-    }
 }
 
 impl RingCache {
@@ -89,11 +83,10 @@ impl RingCache {
         children_by_node: BTreeMap<Arc<str>, BTreeSet<String>>,
     ) -> ClusterView {
         let nodes: Vec<Arc<str>> = children_by_node.keys().cloned().collect();
-        let mut cached_ring = self.0.lock().expect("the mutex is not poisoned");
-        if cached_ring.nodes != nodes {
-            *cached_ring = CachedRing { ring: Arc::new(HashRing::new(&nodes)), nodes };
-        }
-        ClusterView { node_id: node_id.clone(), children_by_node, ring: cached_ring.ring.clone() }
+        let mut cache = self.0.lock();
+        cache.take_if(|cached| cached.nodes != nodes);
+        let cached = cache.get_or_insert_with(|| CachedRing { ring: Arc::new(HashRing::new(&nodes)), nodes });
+        ClusterView { node_id: node_id.clone(), children_by_node, ring: cached.ring.clone() }
     }
 }
 

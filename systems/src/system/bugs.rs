@@ -67,7 +67,39 @@ macro_rules! source_file {
 }
 pub(crate) use source_file;
 
+impl Trigger {
+    pub(crate) const fn new(
+        workload: &'static str,
+        nemesis: &'static str,
+        anomalies: &'static [&'static str],
+    ) -> Trigger {
+        Trigger { workload, nemesis, anomalies }
+    }
+}
+
 impl Flaw {
+    /// Creates the record of a deliberate bug, which `correct_system` does not have.
+    pub(crate) const fn bug(
+        variant: &'static System,
+        correct_system: &'static str,
+        description: &'static str,
+        source: SourceFile,
+        triggers: &'static [Trigger],
+    ) -> Flaw {
+        Flaw { variant, correct_system, kind: FlawKind::Bug, description, source, triggers }
+    }
+
+    /// Like [`Flaw::bug`], for a variant that users run on purpose.
+    pub(crate) const fn trade_off(
+        variant: &'static System,
+        correct_system: &'static str,
+        description: &'static str,
+        source: SourceFile,
+        triggers: &'static [Trigger],
+    ) -> Flaw {
+        Flaw { kind: FlawKind::TradeOff, ..Flaw::bug(variant, correct_system, description, source, triggers) }
+    }
+
     pub(crate) const fn locate(&self) -> DeliberateBug {
         let marker = match self.kind {
             FlawKind::Bug => "Deliberate bug in `",

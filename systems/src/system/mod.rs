@@ -8,3 +8,13 @@ pub(crate) mod claims;
 pub use crate::compat::in_system::*;
 #[doc(no_inline)]
 pub use netsplit_runtime::system::*;
+
+/// Describes a failure that causes `anomalies`. The system named `variant` applies the `remedy`, and pays the `cost`.
+pub(crate) const fn fixed_in(
+    variant: &'static str,
+    anomalies: &'static [&'static str],
+    remedy: &'static str,
+    cost: &'static str,
+) -> description::FailureMode {
+    description::FailureMode { anomalies, steps: &[], remedy, variant: Some(variant), cost }
+}

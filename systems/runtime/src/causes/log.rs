@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use super::Parents;
 use super::stream::HalfOpenConnections;
+use crate::sync::Mutex;
 
 /// The limit on the messages and on the items of batches in a run. Later ones have unknown parents.
 const MAX_RECORDS: usize = 1_000_000;
@@ -145,7 +146,7 @@ impl State {
 
 impl CauseRecorder {
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().expect("the mutex is not poisoned")
+        self.0.lock()
     }
 
     /// Stalls the connection of `message` just before that message. This tests whether the message was really a cause.

@@ -2,11 +2,12 @@
 //! them is enough to know which message a reader has.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::{CauseRecorder, Parents, SentMessage};
 use crate::net::message_log::Connection;
+use crate::sync::Mutex;
 
 /// A message that is about to be written.
 #[derive(Clone, Copy, Debug)]
@@ -61,16 +62,12 @@ struct End {
 }
 
 impl End {
-    fn lock(&self) -> MutexGuard<'_, [Pipe; 2]> {
-        self.pipes.lock().expect("the mutex is not poisoned")
-    }
-
     fn with_outgoing<T>(&self, change: impl FnOnce(&mut Pipe) -> T) -> T {
-        change(&mut self.lock()[usize::from(!self.is_initiator)])
+        change(&mut self.pipes.lock()[usize::from(!self.is_initiator)])
     }
 
     fn with_incoming<T>(&self, change: impl FnOnce(&mut Pipe) -> T) -> T {
-        change(&mut self.lock()[usize::from(self.is_initiator)])
+        change(&mut self.pipes.lock()[usize::from(self.is_initiator)])
     }
 }
 

@@ -9,7 +9,7 @@ mod legacy;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use netsplit_platform::tcp_timers::SynTimers;
@@ -22,6 +22,7 @@ use crate::net::packets::{LinkStates, Passage};
 use crate::net::tcp::Kernel;
 use crate::net::traffic::TrafficTracker;
 use crate::node::rng::labeled_rng;
+use crate::sync::Mutex;
 
 #[doc(hidden)]
 pub use crate::compat::conditions_aliases::*;
@@ -76,6 +77,24 @@ pub(crate) enum DeliveryOutcome {
     /// The message arrives normally, and again after this delay.
     Echoed(Duration),
 }
+
+impl DeliveryOutcome {
+    /// Returns the additional delay of each copy of a packet that arrives. A corrupted packet fails its checksum and is
+    /// discarded.
+    pub(super) fn packet_delays(self) -> Vec<Duration> {
+        match self {
+            DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => Vec::new(),
+            DeliveryOutcome::Delivered => vec![Duration::ZERO],
+            DeliveryOutcome::Duplicated => vec![Duration::ZERO; 2],
+            DeliveryOutcome::Reordered => vec![REORDER_DELAY],
+            DeliveryOutcome::Delayed(delay) => vec![delay],
+            DeliveryOutcome::Echoed(delay) => vec![Duration::ZERO, delay],
+        }
+    }
+}
+
+/// The additional delay of a reordered packet, which lets the next packet overtake it.
+const REORDER_DELAY: Duration = Duration::from_millis(20);
 
 /// The kind of data for which an outcome is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,7 +174,7 @@ impl LinkConditions {
 
     /// Returns the kernel of `host`, if the hosts have kernels.
     pub fn kernel(&self, host: &str) -> Option<Kernel> {
-        let mut kernels = self.kernels.as_ref()?.lock().expect("the mutex is not poisoned");
+        let mut kernels = self.kernels.as_ref()?.lock();
 
         // A kernel that referred to the kernels would never be freed.
         let links = || self.has_lossy_kernels.then(|| LinkConditions { kernels: None, ..self.clone() });
@@ -170,7 +189,7 @@ impl LinkConditions {
 
     /// Records the state that a link has from the time `now`.
     pub fn record_passage(&self, from: &str, to: &str, state: Passage, now: Duration) {
-        let mut blockages = self.blockages.lock().expect("the mutex is not poisoned");
+        let mut blockages = self.blockages.lock();
         let periods = blockages.entry((from.to_owned(), to.to_owned())).or_default();
         match periods.last_mut().filter(|period| period.end == Duration::MAX) {
             Some(period) if state == Passage::Free => period.end = now,
@@ -181,18 +200,18 @@ impl LinkConditions {
 
     /// Removes and returns the periods in which links were blocked.
     pub fn take_blockages(&self) -> Blockages {
-        std::mem::take(&mut self.blockages.lock().expect("the mutex is not poisoned"))
+        std::mem::take(&mut self.blockages.lock())
     }
 
     /// Removes and returns the segments that the kernels have lost, ordered by time.
     pub fn take_lost_segments(&self) -> Vec<LostSegment> {
-        let mut segments: Vec<_> = self.lost_segments.lock().expect("the mutex is not poisoned").drain(..).collect();
+        let mut segments: Vec<_> = self.lost_segments.lock().drain(..).collect();
         segments.sort_by_key(|segment| segment.at);
         segments
     }
 
     pub(super) fn record_lost_segment(&self, segment: LostSegment) {
-        self.lost_segments.lock().expect("the mutex is not poisoned").push(segment);
+        self.lost_segments.lock().push(segment);
     }
 
     /// Returns whether conditions were ever set on any link.
@@ -212,7 +231,7 @@ impl LinkConditions {
     /// Sets the conditions for messages from one host to another.
     pub fn set(&self, from: &str, to: &str, conditions: Conditions) {
         self.has_conditions.store(true, Ordering::Relaxed);
-        let mut links = self.lock_links();
+        let mut links = self.links.lock();
         let link = links.entry(from.to_owned()).or_default().entry(to.to_owned()).or_insert_with(|| Link {
             conditions: Conditions::default(),
             rng: labeled_rng(self.seed, &format!("weather {from} to {to}")),
@@ -228,13 +247,13 @@ impl LinkConditions {
 
     /// Returns the `(from, to)` pair of every link on which conditions were ever set.
     pub fn links(&self) -> Vec<(String, String)> {
-        let links = self.lock_links();
+        let links = self.links.lock();
         links.iter().flat_map(|(from, links)| links.keys().map(|to| (from.clone(), to.clone()))).collect()
     }
 
     /// Returns the number of messages from `from` to `to` that each fault has affected so far.
     pub fn fault_counts(&self, from: &str, to: &str) -> MessageFaultCounts {
-        let links = self.lock_links();
+        let links = self.links.lock();
         links.get(from).and_then(|links| links.get(to)).map(|link| link.counts).unwrap_or_default()
     }
 
@@ -259,11 +278,7 @@ impl LinkConditions {
 
     /// Locks the link table. Returns `None` without locking if conditions were never set on any link.
     fn lock_links_if_configured(&self) -> Option<MutexGuard<'_, Links>> {
-        self.has_conditions().then(|| self.lock_links())
-    }
-
-    fn lock_links(&self) -> MutexGuard<'_, Links> {
-        self.links.lock().expect("the mutex is not poisoned")
+        self.has_conditions().then(|| self.links.lock())
     }
 
     /// Randomly chooses the outcome for a datagram.

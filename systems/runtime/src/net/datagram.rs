@@ -12,7 +12,6 @@ use tokio::task::spawn_local;
 use tokio::time::sleep;
 use turmoil::net::UdpSocket;
 
-use super::conditions::DeliveryOutcome;
 use super::message_log::{Connection, MessageEvent, now};
 use super::tap::SocketAction;
 use super::{Backend, Net, SegmentState};
@@ -22,9 +21,6 @@ use crate::node::process;
 
 /// The size of the largest datagram that can be received without truncation.
 const MAX_DATAGRAM_BYTES: usize = 32 << 20;
-
-/// The additional delay of a reordered message, which lets the next message overtake it.
-pub(super) const REORDER_DELAY: Duration = Duration::from_millis(20);
 
 /// The size of the header that encodes a datagram's [`Exchange`]: two bytes for the number and one byte for the
 /// direction.
@@ -88,16 +84,8 @@ impl DatagramSocket {
         let mut logged_bytes = display_bytes.to_vec();
         logged_bytes.resize(bytes.len(), b' ');
         let Backend::Simulated { links, .. } = &net.backend else { unreachable!("only a simulated host can bind") };
-        let outcome = links.sample_datagram_outcome(&net.local_host, host);
-        // A corrupted datagram fails its checksum and is discarded.
-        let (event, delivery_delays) = match outcome {
-            DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => (MessageEvent::Lose, Vec::new()),
-            DeliveryOutcome::Delivered => (MessageEvent::Send, vec![Duration::ZERO]),
-            DeliveryOutcome::Duplicated => (MessageEvent::Send, vec![Duration::ZERO; 2]),
-            DeliveryOutcome::Reordered => (MessageEvent::Send, vec![REORDER_DELAY]),
-            DeliveryOutcome::Delayed(delay) => (MessageEvent::Send, vec![delay]),
-            DeliveryOutcome::Echoed(delay) => (MessageEvent::Send, vec![Duration::ZERO, delay]),
-        };
+        let delivery_delays = links.sample_datagram_outcome(&net.local_host, host).packet_delays();
+        let event = if delivery_delays.is_empty() { MessageEvent::Lose } else { MessageEvent::Send };
         net.record_event(&net.local_host, host, connection, event, &logged_bytes);
         net.report(self.port(), (host, destination.1), false, SocketAction::Datagram(bytes, delivery_delays.len()));
         let departure_time = links.enqueue(&net.local_host, host, bytes.len(), now());

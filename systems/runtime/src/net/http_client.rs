@@ -1,7 +1,7 @@
 //! A shareable HTTP client with a conventional `&self` API, for service code that uses real sockets in production.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::node::HTTP_PORT;
+use crate::sync::Mutex;
 
 /// An HTTP client that sends each request to the host in its URI. The client reuses connections, and clones share those
 /// connections.
@@ -54,20 +55,16 @@ impl HttpClient {
         if let (false, Ok(host_header)) = (head.headers.contains_key(HOST), HeaderValue::from_str(authority.as_str())) {
             head.headers.insert(HOST, host_header);
         }
-        let idle_client = self.lock_idle_clients().get_mut(&port).and_then(Vec::pop);
+        let idle_client = self.idle_clients.lock().get_mut(&port).and_then(Vec::pop);
         let mut client = idle_client.unwrap_or_else(|| Client::new(self.net.clone(), self.timeout).with_port(port));
         let response = client.call(&host, Request::from_parts(head, Full::from(body.into()))).await;
-        self.lock_idle_clients().entry(port).or_default().push(client);
+        self.idle_clients.lock().entry(port).or_default().push(client);
         response
     }
 
     /// Creates a client with a separate connection pool whose requests time out after `timeout`.
     pub(crate) fn with_timeout(&self, timeout: Duration) -> HttpClient {
         HttpClient::new(self.net.clone(), timeout)
-    }
-
-    fn lock_idle_clients(&self) -> MutexGuard<'_, BTreeMap<u16, Vec<Client>>> {
-        self.idle_clients.lock().expect("the mutex is not poisoned")
     }
 }
 

@@ -1,13 +1,14 @@
 //! The log of every connection attempt, send and delivery. It is used for message counts and space-time diagrams, and
 //! to verify that two runs were identical.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::contents::MessageContents;
 use crate::causes::CauseRecorder;
+use crate::sync::Mutex;
 
 #[doc(hidden)]
 pub use crate::compat::message_log_aliases::*;
@@ -81,20 +82,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Records an event at the current simulated time, and returns its index in the log.
-    pub(crate) fn record(
-        &self,
-        from: &Arc<str>,
-        to: &Arc<str>,
-        connection: Connection,
-        event: MessageEvent,
-        bytes: &[u8],
-    ) -> usize {
-        self.record_at(now(), from, to, connection, event, bytes)
-    }
-
-    /// Records an event that happens between two simulation steps. `time` must not be earlier than the time of the last
-    /// entry.
+    /// Records an event, and returns its index in the log. `time` must not be earlier than the time of the last entry.
     pub(crate) fn record_at(
         &self,
         time: Duration,
@@ -105,7 +93,7 @@ impl Recorder {
         bytes: &[u8],
     ) -> usize {
         let time_ns = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
-        let mut guard = self.recorded.lock().expect("the mutex is not poisoned");
+        let mut guard = self.recorded.lock();
         let (log, contents) = &mut *guard;
         let (from, to) = (log.intern_host(from), log.intern_host(to));
         let size_bytes = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
@@ -120,13 +108,13 @@ impl Recorder {
     /// Stops recording the payloads and the parents of messages.
     #[doc(hidden)]
     pub fn keep_only_outline(&self) {
-        self.recorded.lock().expect("the mutex is not poisoned").1.keep_only_hashes();
+        self.recorded.lock().1.keep_only_hashes();
         self.causes.stop();
     }
 
     /// Stores the full payload of the last entry, rather than only its prefix.
     pub(crate) fn store_full_payload(&self, bytes: &[u8]) {
-        let (log, contents) = &mut *self.recorded.lock().expect("the mutex is not poisoned");
+        let (log, contents) = &mut *self.recorded.lock();
         contents.store_full_payload(log.messages.len() - 1, bytes);
     }
 
@@ -137,12 +125,12 @@ impl Recorder {
 
     /// Like [`Recorder::take`], but also returns the message payloads.
     pub fn take_with_contents(&self) -> (MessageLog, MessageContents) {
-        std::mem::take(&mut self.recorded.lock().expect("the mutex is not poisoned"))
+        std::mem::take(&mut self.recorded.lock())
     }
 
     /// Returns the number of log entries.
     pub fn len(&self) -> usize {
-        self.recorded.lock().expect("the mutex is not poisoned").0.messages.len()
+        self.recorded.lock().0.messages.len()
     }
 
     /// Returns `true` if the log has no entries.

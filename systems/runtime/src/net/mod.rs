@@ -325,7 +325,7 @@ impl Net {
         }
 
         process::note_traffic();
-        Some(recorder.record(from, to, connection, event, bytes))
+        Some(recorder.record_at(message_log::now(), from, to, connection, event, bytes))
     }
 }
 

@@ -2,13 +2,13 @@
 //! subject to the same link faults as other traffic and appear in the message log.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::conditions::DeliveryOutcome;
-use super::datagram::REORDER_DELAY;
 use super::message_log::{Connection, MessageEvent};
 use super::{Backend, Net};
+use crate::sync::Mutex;
 
 /// The state of one direction of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,12 +31,12 @@ pub(super) struct LinkStates(Arc<Mutex<BTreeMap<Link, (Passage, Duration)>>>);
 
 impl LinkStates {
     pub(super) fn set(&self, from: &str, to: &str, state: Passage, delay: Duration) {
-        let mut states = self.0.lock().expect("the mutex is not poisoned");
+        let mut states = self.0.lock();
         states.insert((from.to_owned(), to.to_owned()), (state, delay));
     }
 
     fn get(&self, from: &str, to: &str) -> (Passage, Duration) {
-        let states = self.0.lock().expect("the mutex is not poisoned");
+        let states = self.0.lock();
         if states.is_empty() {
             return Default::default();
         }
@@ -98,7 +98,8 @@ impl Net {
         } else {
             DeliveryOutcome::Delivered
         };
-        let is_lost = matches!(outcome, DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_));
+        let mut delays = outcome.packet_delays();
+        let is_lost = delays.is_empty();
         // Retransmissions are not logged, so the log shows a single send with a late delivery.
         if !packet.is_repeated && (packet.connection.is_none() || packet.is_datagram || !bytes.is_empty()) {
             let event = if is_lost && packet.is_datagram { MessageEvent::Lose } else { MessageEvent::Send };
@@ -113,14 +114,10 @@ impl Net {
         let queue_delay = links
             .enqueue(from, to, bytes.len(), now)
             .map_or(Duration::ZERO, |departure_time| departure_time.saturating_sub(now));
-        let transit_time = latency + delay + queue_delay;
-        match outcome {
-            DeliveryOutcome::Duplicated => vec![transit_time; 2],
-            DeliveryOutcome::Reordered => vec![transit_time + REORDER_DELAY],
-            DeliveryOutcome::Delayed(extra_delay) => vec![transit_time + extra_delay],
-            DeliveryOutcome::Echoed(extra_delay) => vec![transit_time, transit_time + extra_delay],
-            _ => vec![transit_time],
+        for transit_time in &mut delays {
+            *transit_time += latency + delay + queue_delay;
         }
+        delays
     }
 
     /// Makes the packet visible to faults that are triggered by a message between nodes.

@@ -11,6 +11,7 @@ use futures::future::OptionFuture;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::ToSocketAddrs;
 
+use super::datagram::host_name;
 use super::tcp::{self, Kernel};
 use crate::node::process;
 
@@ -122,8 +123,7 @@ impl Acceptor {
                         (Socket::Turmoil(stream), address)
                     }
                 };
-                let peer = turmoil::reverse_lookup(address.ip()).unwrap_or_else(|| address.ip().to_string());
-                Ok((socket, address.port(), peer.into()))
+                Ok((socket, address.port(), host_name(address)))
             }
             Acceptor::Real(listener) => {
                 let (stream, address) = accept_with_retry(listener).await;

@@ -7,14 +7,15 @@
 //! Faults therefore prefer the kinds that have been targeted least often.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::frame::HEADER_BYTES;
 use crate::annotations::checks::CHECKS_HOST;
 #[doc(hidden)]
 pub use crate::compat::in_net_traffic::*;
 use crate::node::REDIS_HOST;
+use crate::sync::Mutex;
 
 /// The maximum number of names in a message kind.
 const MAX_NAMES_PER_KIND: usize = 4;
@@ -49,12 +50,12 @@ impl TrafficTracker {
     /// Returns the sender and receiver of the recent message whose kind has been targeted least often. Returns `None`
     /// if there is no recent message, or if that kind has been targeted more often than average.
     pub fn least_targeted_message(&self) -> Option<(String, String)> {
-        self.lock_state().least_targeted_message().map(|message| (message.from.to_string(), message.to.to_string()))
+        self.state.lock().least_targeted_message().map(|message| (message.from.to_string(), message.to.to_string()))
     }
 
     /// Records that a fault targeted the message returned by [`TrafficTracker::least_targeted_message`].
     pub fn mark_targeted(&self) {
-        let mut state = self.lock_state();
+        let mut state = self.state.lock();
         if let Some(kind) = state.least_targeted_message().map(|message| message.kind_hash) {
             *state.target_counts.entry(kind).or_default() += 1;
         }
@@ -63,7 +64,7 @@ impl TrafficTracker {
     /// Clears the list of recent messages and enables tracking.
     pub fn reset_recent_messages(&self) {
         self.is_tracking.store(true, Ordering::Relaxed);
-        self.lock_state().recent_messages.clear();
+        self.state.lock().recent_messages.clear();
     }
 
     /// Records a frame, if tracking is enabled.
@@ -101,13 +102,9 @@ impl TrafficTracker {
             hasher.update(name);
         }
         let kind = hasher.finalize();
-        let mut state = self.lock_state();
+        let mut state = self.state.lock();
         state.target_counts.entry(kind).or_default();
         state.recent_messages.push(SentMessage { from: from.clone(), to: to.clone(), kind_hash: kind });
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("the mutex is not poisoned")
     }
 }
 

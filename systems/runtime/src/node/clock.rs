@@ -2,12 +2,13 @@
 //!
 //! Timers are not affected by skew. As on a real machine, they use a monotonic clock.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::in_node_clock::*;
 use crate::net::message_log;
+use crate::sync::Mutex;
 
 /// The wall clock of one machine. Clones share the same skew.
 #[derive(Clone, Debug)]
@@ -45,7 +46,7 @@ impl Clock {
 
     /// Returns the clock's time, including skew, since the epoch that all machines share.
     pub fn now(&self) -> Duration {
-        let skew = *self.lock_skew();
+        let skew = *self.skew.lock();
         let now_ns = self.true_time_ns();
         let drift_ns = (now_ns - skew.drifting_since_ns) * i128::from(skew.drift_ppm) / 1_000_000;
         let skewed_ns = now_ns + skew.offset_ns + drift_ns;
@@ -62,7 +63,7 @@ impl Clock {
     /// Moves the clock forward by `offset_ms` milliseconds, or backward if `offset_ms` is negative.
     #[doc(hidden)]
     pub fn jump(&self, offset_ms: i64) {
-        self.lock_skew().offset_ns += i128::from(offset_ms) * 1_000_000;
+        self.skew.lock().offset_ns += i128::from(offset_ms) * 1_000_000;
     }
 
     /// Makes a simulated clock gain `ppm` microseconds per second, starting at simulated time `now`. A negative rate
@@ -70,7 +71,7 @@ impl Clock {
     /// steps.
     #[doc(hidden)]
     pub fn set_drift(&self, ppm: i64, now: Duration) {
-        let mut skew = self.lock_skew();
+        let mut skew = self.skew.lock();
         let now_ns = as_ns(START_TIME + now);
         // Fold the drift accumulated at the old rate into the offset, so that the clock does not jump.
         skew.offset_ns += (now_ns - skew.drifting_since_ns) * i128::from(skew.drift_ppm) / 1_000_000;
@@ -81,15 +82,11 @@ impl Clock {
     /// Removes all skew, as synchronizing with a time server would.
     #[doc(hidden)]
     pub fn reset_skew(&self) {
-        *self.lock_skew() = Skew::default();
+        *self.skew.lock() = Skew::default();
     }
 
     fn true_time_ns(&self) -> i128 {
         as_ns((self.time_source)())
-    }
-
-    fn lock_skew(&self) -> std::sync::MutexGuard<'_, Skew> {
-        self.skew.lock().expect("the mutex is not poisoned")
     }
 }
 

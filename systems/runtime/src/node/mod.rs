@@ -38,6 +38,7 @@ use crate::node::clock::{Clock, START_TIME};
 use crate::node::disk::Disk;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::InvariantMonitor;
+use crate::node::monitor::states::StateLog;
 use crate::node::pause::PauseGate;
 use crate::system::parameters::Parameters;
 
@@ -131,6 +132,12 @@ impl Node {
         // microsecond, so the clock is ahead of those numbers.
         let elapsed = self.clock.now().abs_diff(START_TIME);
         u64::try_from(elapsed.as_micros()).expect("a clock has 64 bits of nanoseconds") + 1
+    }
+
+    /// Returns the log through which this node reports its state.
+    #[doc(hidden)]
+    pub fn state_log(&self) -> StateLog {
+        StateLog::new(&self.id, &self.board)
     }
 
     /// Returns the values that follow the system's name, as in `quorum:r=1`.

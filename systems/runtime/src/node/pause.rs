@@ -4,7 +4,7 @@
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
 use futures::future::LocalBoxFuture;
@@ -13,6 +13,7 @@ use super::process::Process;
 use crate::causes::Parents;
 #[doc(hidden)]
 pub use crate::compat::pause_aliases::*;
+use crate::sync::Mutex;
 
 /// A gate that pauses one process while it is closed. Clones control the same gate.
 #[derive(Clone, Debug, Default)]
@@ -39,18 +40,18 @@ impl PauseGate {
 
     /// Returns the host of the process that owns the current task, if known.
     pub fn current_host() -> Option<Arc<str>> {
-        PauseGate::current().lock_state().host.clone()
+        PauseGate::current().0.lock().host.clone()
     }
 
     /// Pauses the process.
     pub fn pause(&self) {
-        self.lock_state().is_paused = true;
+        self.0.lock().is_paused = true;
     }
 
     /// Resumes the process.
     pub fn resume(&self) {
         let wakers = {
-            let mut state = self.lock_state();
+            let mut state = self.0.lock();
             state.is_paused = false;
             std::mem::take(&mut state.wakers)
         };
@@ -61,7 +62,7 @@ impl PauseGate {
 
     /// Returns `true` if the process is paused.
     pub fn is_paused(&self) -> bool {
-        self.lock_state().is_paused
+        self.0.lock().is_paused
     }
 
     /// Runs `process`, and every task that it spawns, under the control of this gate. It inherits the caller's parents.
@@ -83,16 +84,12 @@ impl PauseGate {
 
     /// Returns `Ready` if the process is running. Otherwise, registers the task to be woken when the process resumes.
     fn poll_open(&self, cx: &Context<'_>) -> Poll<()> {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         if state.is_paused {
             state.wakers.push(cx.waker().clone());
             return Poll::Pending;
         }
         Poll::Ready(())
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().expect("the mutex is not poisoned")
     }
 }
 

@@ -3,8 +3,9 @@
 //! `tokio::sync::watch` wakes waiting tasks in an order chosen by the runtime's own RNG. A plan does not control that
 //! RNG, so two runs of the same plan would differ. This type wakes tasks in the order in which they started waiting.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
+use crate::sync::Mutex;
 use tokio::sync::Notify;
 
 /// A shared value that notifies subscribers when it is set. Clones share the same value.
@@ -40,13 +41,13 @@ impl<T: Clone> WatchedValue<T> {
 
     /// Returns a copy of the current value.
     pub fn get(&self) -> T {
-        self.lock_current().value.clone()
+        self.0.current.lock().value.clone()
     }
 
     /// Replaces the value and wakes all waiting subscribers, even if the new value equals the old value.
     pub fn set(&self, value: T) {
         {
-            let mut current = self.lock_current();
+            let mut current = self.0.current.lock();
             current.version += 1;
             current.value = value;
         }
@@ -55,11 +56,7 @@ impl<T: Clone> WatchedValue<T> {
 
     /// Returns a subscriber that sees changes made after this call.
     pub fn subscribe(&self) -> Subscriber<T> {
-        Subscriber { seen_version: self.lock_current().version, watched: self.clone() }
-    }
-
-    fn lock_current(&self) -> MutexGuard<'_, VersionedValue<T>> {
-        self.0.current.lock().expect("the mutex is not poisoned")
+        Subscriber { seen_version: self.0.current.lock().version, watched: self.clone() }
     }
 }
 
@@ -76,7 +73,7 @@ impl<T: Clone> Subscriber<T> {
         loop {
             // Register for notification before checking the version, so that a change in between is not missed.
             let notified = self.watched.0.change_notifier.notified();
-            let version = self.watched.lock_current().version;
+            let version = self.watched.0.current.lock().version;
             if version != self.seen_version {
                 self.seen_version = version;
                 return;
@@ -89,7 +86,7 @@ impl<T: Clone> Subscriber<T> {
     pub async fn wait_for<R>(&mut self, extract: impl Fn(&T) -> Option<R>) -> R {
         loop {
             {
-                let current = self.watched.lock_current();
+                let current = self.watched.0.current.lock();
                 self.seen_version = current.version;
                 if let Some(result) = extract(&current.value) {
                     return result;

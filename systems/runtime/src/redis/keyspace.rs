@@ -36,8 +36,8 @@ impl Value {
 pub(super) trait ValueType: Default + Sized {
     /// Borrows the contents of `value`, or returns `None` if it has a different type.
     fn from_value_ref(value: &Value) -> Option<&Self>;
-    /// Unwraps `value`, or returns it as the error if it has a different type.
-    fn try_from_value(value: Value) -> Result<Self, Value>;
+    /// Like [`ValueType::from_value_ref`], for an edit.
+    fn from_value_mut(value: &mut Value) -> Option<&mut Self>;
     /// Converts the contents back into a [`Value`].
     fn into_value(self) -> Value;
     /// Returns `true` if the key must be deleted. Redis never stores an empty list, hash or set.
@@ -50,8 +50,8 @@ macro_rules! impl_value_type {
             fn from_value_ref(value: &Value) -> Option<&Self> {
                 if let Value::$kind(contents) = value { Some(contents) } else { None }
             }
-            fn try_from_value(value: Value) -> Result<Self, Value> {
-                if let Value::$kind(contents) = value { Ok(contents) } else { Err(value) }
+            fn from_value_mut(value: &mut Value) -> Option<&mut Self> {
+                if let Value::$kind(contents) = value { Some(contents) } else { None }
             }
             fn into_value(self) -> Value {
                 Value::$kind(self)
@@ -132,19 +132,12 @@ impl Keyspace {
         key: &Bytes,
         edit: impl FnOnce(&mut K) -> Result<(R, bool), CommandError>,
     ) -> Result<R, CommandError> {
-        let mut value = match self.entries.remove(key).map(K::try_from_value) {
-            None => K::default(),
-            Some(Ok(value)) => value,
-            Some(Err(wrong_type_value)) => {
-                self.entries.insert(key.clone(), wrong_type_value);
-                return Err(CommandError::WRONG_TYPE);
-            }
-        };
-        let result = edit(&mut value);
-        if value.should_delete_key() {
+        let value = self.entries.entry(key.clone()).or_insert_with(|| K::default().into_value());
+        let contents = K::from_value_mut(value).ok_or(CommandError::WRONG_TYPE)?;
+        let result = edit(contents);
+        if contents.should_delete_key() {
+            self.entries.remove(key);
             self.deadlines.remove(key);
-        } else {
-            self.entries.insert(key.clone(), value.into_value());
         }
         let (result, did_change) = result?;
         if did_change {

@@ -83,12 +83,8 @@ impl CommandError {
     pub(super) const WRONG_TYPE: CommandError =
         CommandError::new("WRONGTYPE Operation against a key holding the wrong kind of value");
     pub(super) const NOT_AN_INTEGER: CommandError = CommandError::new("ERR value is not an integer or out of range");
-    pub(super) const HASH_NOT_AN_INTEGER: CommandError = CommandError::new("ERR hash value is not an integer");
-    pub(super) const NOT_POSITIVE: CommandError = CommandError::new("ERR value is out of range, must be positive");
     pub(super) const OVERFLOW: CommandError = CommandError::new("ERR increment or decrement would overflow");
-    pub(super) const DECREMENT_OVERFLOW: CommandError = CommandError::new("ERR decrement would overflow");
     pub(super) const SYNTAX: CommandError = CommandError::new("ERR syntax error");
-    pub(super) const NO_SUCH_KEY: CommandError = CommandError::new("ERR no such key");
     pub(super) const NO_PROTOCOL: CommandError = CommandError::new("NOPROTO unsupported protocol version");
 
     pub(super) const fn new(text: &'static str) -> CommandError {

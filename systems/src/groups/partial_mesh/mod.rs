@@ -13,7 +13,7 @@ mod overlay;
 mod records;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rand::Rng;
@@ -26,6 +26,7 @@ use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
+use crate::sync::Mutex;
 use crate::system::System;
 use crate::system::description::SystemDescription;
 use overlay::ActiveView;
@@ -97,7 +98,7 @@ fn start(mut node: Node) -> NodeFuture {
             records: RecordTable::new(&node.id, incarnation, node.net.timeout_scale()),
             rng: rand::SeedableRng::seed_from_u64(node.rng.random()),
         };
-        let state_log = StateLog::new(&node.id, &node.board);
+        let state_log = node.state_log();
         let state = Arc::new(Mutex::new(state));
         let mesh = Mesh { node_id: node.id.clone(), state, peers: Peers::new(&node), state_log };
         spawn(mesh.clone().run_gossip_loop(node.peers.clone()));
@@ -111,7 +112,7 @@ impl Mesh {
     async fn run_gossip_loop(self, all_peers: Vec<Arc<str>>) {
         loop {
             let (neighbors, candidate) = {
-                let state = &mut *self.lock_state();
+                let state = &mut *self.state.lock();
                 state.records.increment_heartbeat(&self.node_id);
                 let silent_peers = state.records.silent_peers(&all_peers);
                 let candidate = state.overlay.choose_candidate(&all_peers, &silent_peers, &mut state.rng);
@@ -129,7 +130,7 @@ impl Mesh {
     }
 
     async fn sync_with_neighbor(self, neighbor: Arc<str>) {
-        let digest = self.lock_state().records.digest();
+        let digest = self.state.lock().records.digest();
         let response = self
             .peers
             .request(&neighbor, GossipRequest::Compare(digest), HEARTBEAT_TIMEOUT * self.peers.timeout_scale())
@@ -138,7 +139,7 @@ impl Mesh {
             return self.drop_neighbor(&neighbor, "it is not responding");
         };
         {
-            let state = &mut *self.lock_state();
+            let state = &mut *self.state.lock();
             state.records.merge_heartbeats(&digest);
             for (node, record) in newer_records {
                 self.merge_and_relay(state, &neighbor, &node, &record);
@@ -160,18 +161,18 @@ impl Mesh {
             .await;
         if matches!(response, Ok(GossipResponse::Neighbour(true))) {
             tracing::info!("adds {node} as a neighbor");
-            let state = &mut *self.lock_state();
+            let state = &mut *self.state.lock();
             state.overlay.add(&node, state.records.len(), &mut state.rng);
         }
     }
 
     fn drop_neighbor(&self, neighbor: &Arc<str>, reason: &str) {
         tracing::info!("drops neighbor {neighbor} because {reason}");
-        self.lock_state().overlay.remove(neighbor);
+        self.state.lock().overlay.remove(neighbor);
     }
 
     fn handle_request(&self, from: &Arc<str>, request: GossipRequest) -> GossipResponse {
-        let state = &mut *self.lock_state();
+        let state = &mut *self.state.lock();
         match request {
             GossipRequest::Neighbour { urgent } => {
                 let is_accepted = urgent || state.overlay.has_room(state.records.len());
@@ -213,17 +214,13 @@ impl Mesh {
     /// Applies `change` to the local members of `group` and sends the new record to the neighbors.
     fn update_members<R>(&self, group: &str, change: impl FnOnce(&mut BTreeSet<String>) -> R) -> R {
         let (result, record, neighbors) = {
-            let state = &mut *self.lock_state();
+            let state = &mut *self.state.lock();
             let (result, record) = state.records.update_members(&self.node_id, group, change);
             (result, record, state.overlay.neighbors())
         };
         self.state_log.record_value(group, record.members(group).map(|members| format!("{members:?}")));
         self.broadcast_record(neighbors, &self.node_id, &record);
         result
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("the mutex is not poisoned")
     }
 }
 
@@ -237,6 +234,6 @@ impl GroupService for Mesh {
     }
 
     fn members(&self, group: &str) -> BTreeSet<String> {
-        self.lock_state().records.members(&self.node_id, group)
+        self.state.lock().records.members(&self.node_id, group)
     }
 }

@@ -6,11 +6,10 @@
 //! aborted. Therefore only a commit decision must be durable before it is announced.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use futures::future::join_all;
-use tokio::sync::oneshot;
 
 use super::durable::Record;
 use super::locks::LockMode;
@@ -21,11 +20,13 @@ use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
 use crate::node::journal::Journal;
 use crate::node::spawn;
+use crate::servers::run_to_completion;
 use crate::shortener::commands::{CommandExecutor, unexpected_outcome};
 use crate::shortener::session::SequenceNumbers;
 use crate::shortener::state_machine::{Command, Outcome, Proposal};
 use crate::shortener::transaction::{TransactionView, Write, accessed_codes, written_codes};
 use crate::shortener::{MicroOperation, TransactionResult, Unavailable};
+use crate::sync::Mutex;
 
 /// The timeout for the replies in one phase. All three phases finish before a client times out.
 const PHASE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -132,19 +133,17 @@ impl Coordinator {
         micro_operations: Vec<MicroOperation>,
         locks_by_shard: BTreeMap<Arc<str>, Vec<(String, LockMode)>>,
     ) -> TxnResult {
-        let (sender, receiver) = oneshot::channel();
         let coordinator = self.clone();
-        spawn(async move {
+        let result = run_to_completion(async move {
             let txn = coordinator.begin_transaction();
             let result = coordinator.run_phases(&txn, micro_operations, &locks_by_shard).await;
             if coordinator.state().undecided_txns.remove(&txn) {
                 coordinator.shard_router.reporter.report_decision(&txn, false);
                 coordinator.broadcast_decision(locks_by_shard.keys(), &txn, false);
             }
-            // The client may have disconnected.
-            let _send_result = sender.send(result);
+            result
         });
-        receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
+        result.await.unwrap_or_else(|| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
     }
 
     fn begin_transaction(&self) -> Txn {
@@ -280,24 +279,7 @@ impl Coordinator {
     }
 
     fn state(&self) -> MutexGuard<'_, CoordinatorState> {
-        self.state.lock().expect("the mutex is not poisoned")
-    }
-}
-
-/// Returns the key that determines which shard executes the command.
-fn shard_key(command: &Command) -> &str {
-    match command {
-        Command::Create { code, .. }
-        | Command::Retarget { code, .. }
-        | Command::CompareAndSet { code, .. }
-        | Command::IfTarget { code, .. }
-        | Command::Follow { code }
-        | Command::Look { code }
-        | Command::RetargetFenced { code, .. }
-        | Command::Delete { code } => code,
-        Command::Claim { alias, .. } => alias,
-        Command::Lock { name } | Command::Unlock { name, .. } => name,
-        Command::Transact(micro_operations) => accessed_codes(micro_operations).first().copied().unwrap_or_default(),
+        self.state.lock()
     }
 }
 
@@ -306,7 +288,7 @@ impl CommandExecutor for Coordinator {
         match command {
             Command::Transact(micro_operations) => self.transact(micro_operations).await.map(Outcome::Transaction),
             command => {
-                let owner = self.hash_ring.owner(shard_key(&command)).clone();
+                let owner = self.hash_ring.owner(command.key()).clone();
                 self.run_on_shard(&owner, command).await
             }
         }

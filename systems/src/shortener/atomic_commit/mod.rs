@@ -42,11 +42,10 @@ use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::Journal;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, SystemDescription, TORN_TRANSACTION_ANOMALIES};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::description::{SystemDescription, TORN_TRANSACTION_ANOMALIES};
+use crate::system::{BASELINE_FAULTS, Level, Offer, System, claims, fixed_in};
 use coordinator::Coordinator;
 use durable::{PreparedWrites, Record, RecoveredState};
 use message::{Reply, Request};
@@ -96,7 +95,7 @@ pub const TWO_PHASE_COMMIT: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Serializable, under: BASELINE_FAULTS, weakened: false }],
+    claims: &[claims::holds(Level::Serializable, BASELINE_FAULTS)],
     story: SystemDescription {
         mechanism: "Each link is stored on one shard. A transaction locks and reads its links, and then the \
                     coordinator asks each participating shard to vote. A participant writes its yes vote to disk and \
@@ -108,9 +107,6 @@ pub const TWO_PHASE_COMMIT: System = System {
     start: |node| start(node, TWO_PHASE_CONFIG),
 };
 
-/// The nemeses that keep message delays bounded. Nodes may crash and restart, but no message is late.
-const BOUNDED_DELAY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
-
 /// The three-phase commit system, which never blocks. It is correct only if every unresponsive node has crashed, so it
 /// counts as a buggy variant under partitions.
 pub const THREE_PHASE_COMMIT: System = System {
@@ -119,35 +115,33 @@ pub const THREE_PHASE_COMMIT: System = System {
     gives_up: "atomicity when messages are delayed or lost: the two sides of a partition can reach different decisions",
     source: "Skeen 1981, \"Nonblocking Commit Protocols\"",
     claims: &[
-        Claim { level: Level::Serializable, under: BOUNDED_DELAY_NEMESES, weakened: false },
-        Claim { level: Level::Serializable, under: BASELINE_FAULTS, weakened: true },
+        claims::holds(Level::Serializable, claims::CRASH_ONLY),
+        claims::weakened(Level::Serializable, BASELINE_FAULTS),
     ],
     story: SystemDescription {
         mechanism: "Three-phase commit adds a pre-commit message between the votes and the decision, which announces \
                     that all votes were yes. If the coordinator stops responding, the participants that can reach \
                     each other finish the transaction. They commit if any of them received the pre-commit, and abort \
                     otherwise.",
-        failures: &[FailureMode {
-            anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[],
-            remedy: "Never let a participant decide alone. After voting yes, it must wait for the coordinator or for \
-                     a majority.",
-            variant: Some("two-phase-commit"),
-            cost: "Links stay locked while the coordinator is down or unreachable.",
-        }],
+        failures: &[fixed_in(
+            "two-phase-commit",
+            TORN_TRANSACTION_ANOMALIES,
+            "Never let a participant decide alone. After voting yes, it must wait for the coordinator or for \
+             a majority.",
+            "Links stay locked while the coordinator is down or unreachable.",
+        )],
     },
     start: |node| start(node, THREE_PHASE_CONFIG),
     ..TWO_PHASE_COMMIT
 };
 
-pub(crate) const THREE_PHASE_COMMIT_FLAW: Flaw = Flaw {
-    variant: &THREE_PHASE_COMMIT,
-    kind: FlawKind::TradeOff,
-    correct_system: "two-phase-commit",
-    description: "participants that cannot reach the coordinator assume that it has crashed, and decide without it",
-    source: source_file!("shortener/atomic_commit/recovery.rs"),
-    triggers: &[Trigger { workload: "swap", nemesis: "halves", anomalies: bugs::TORN_TRANSACTIONS }],
-};
+pub(crate) const THREE_PHASE_COMMIT_FLAW: Flaw = Flaw::trade_off(
+    &THREE_PHASE_COMMIT,
+    "two-phase-commit",
+    "participants that cannot reach the coordinator assume that it has crashed, and decide without it",
+    source_file!("shortener/atomic_commit/recovery.rs"),
+    &[Trigger::new("swap", "halves", bugs::TORN_TRANSACTIONS)],
+);
 
 /// Routes requests to any shard, including the node's own shard. Clones share the same state.
 #[derive(Clone)]
@@ -201,7 +195,7 @@ fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
         {
             let decision =
                 format!("stopped reading its log at an unreadable record, and ignored the last {bytes} bytes");
-            StateLog::new(&node.id, &node.board).report_decision(None, decision);
+            node.state_log().report_decision(None, decision);
         }
         let mut recovered_state = RecoveredState::default();
         recovered_state.extend(records);

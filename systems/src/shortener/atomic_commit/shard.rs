@@ -3,12 +3,13 @@
 //! In-memory state is made durable before it is exposed: a reply that reveals such state waits for a journal sync.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use netsplit_runtime::annotations::TransactionStep;
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes;
+use netsplit_runtime::sync::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
@@ -327,7 +328,7 @@ impl Shard {
     }
 
     fn state(&self) -> MutexGuard<'_, ShardState> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock()
     }
 }
 

@@ -12,15 +12,14 @@ use super::store::Store;
 use super::{REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::net::http;
 use crate::net::peers::Peers;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::spawn_peer_server;
 use crate::shortener::redis::REDIS;
 use crate::shortener::redis::buggy::STALE_CACHE_FAILURE;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
-use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{Offer, System, claims};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::description::{STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{Offer, System, claims, fixed_in};
 
 /// The operations that the cached systems support. Transactions and locks are excluded, because they would have to
 /// track every cached link that they touch.
@@ -55,26 +54,24 @@ pub const CACHE_FILL_RACE: System = System {
         mechanism: "Redis stores the links, and every node caches them. A writer broadcasts an invalidation \
                     with no version. On a cache miss, a node reads from Redis and caches the result shortly \
                     afterward.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Cache and broadcast each new version, so that a slow read cannot replace it.",
-            variant: Some("redis-cache"),
-            cost: "Broadcasts carry the URL and version.",
-        }],
+        failures: &[fixed_in(
+            "redis-cache",
+            STALE_READ_ANOMALIES,
+            "Cache and broadcast each new version, so that a slow read cannot replace it.",
+            "Broadcasts carry the URL and version.",
+        )],
     },
     start: |node| start(node, CachePolicy::Unversioned),
     ..REDIS_CACHE
 };
 
-pub(crate) const CACHE_FILL_RACE_FLAW: Flaw = Flaw {
-    variant: &CACHE_FILL_RACE,
-    kind: FlawKind::Bug,
-    correct_system: "redis-cache",
-    description: "an invalidation has no version, so it cannot stop a slow read from caching the old value afterward",
-    source: source_file!("shortener/cached/broadcast.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "none", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const CACHE_FILL_RACE_FLAW: Flaw = Flaw::bug(
+    &CACHE_FILL_RACE,
+    "redis-cache",
+    "an invalidation has no version, so it cannot stop a slow read from caching the old value afterward",
+    source_file!("shortener/cached/broadcast.rs"),
+    &[Trigger::new("retarget", "none", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which a node that misses an update never revalidates its cache entry.
 pub const REDIS_CACHE_DEAF: System = System {
@@ -85,26 +82,24 @@ pub const REDIS_CACHE_DEAF: System = System {
     story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version once. A cache entry is used until a newer version arrives.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Revalidate old cache entries against Redis, and revalidate all entries when a peer reconnects.",
-            variant: Some("redis-cache"),
-            cost: "One Redis read every 400 ms for each link in use.",
-        }],
+        failures: &[fixed_in(
+            "redis-cache",
+            STALE_READ_ANOMALIES,
+            "Revalidate old cache entries against Redis, and revalidate all entries when a peer reconnects.",
+            "One Redis read every 400 ms for each link in use.",
+        )],
     },
     start: |node| start(node, CachePolicy::NeverRevalidated),
     ..REDIS_CACHE
 };
 
-pub(crate) const REDIS_CACHE_DEAF_FLAW: Flaw = Flaw {
-    variant: &REDIS_CACHE_DEAF,
-    kind: FlawKind::Bug,
-    correct_system: "redis-cache",
-    description: "a node never revalidates its cache against Redis, so it relies on receiving every update",
-    source: source_file!("shortener/cached/broadcast.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const REDIS_CACHE_DEAF_FLAW: Flaw = Flaw::bug(
+    &REDIS_CACHE_DEAF,
+    "redis-cache",
+    "a node never revalidates its cache against Redis, so it relies on receiving every update",
+    source_file!("shortener/cached/broadcast.rs"),
+    &[Trigger::new("retarget", "partition", bugs::STALE_READS)],
+);
 
 /// The delay between a cache miss and the cache fill. The fill runs in the background, so the request does not wait for
 /// it.
@@ -128,7 +123,7 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
         let redirect_counter = RedirectCounter::open(&node).await?;
         let links = CachedLinks {
             store: Store::new(&node),
-            cache: Cache::new(super::parameters::ttl(node.parameters()), StateLog::new(&node.id, &node.board)),
+            cache: Cache::new(super::parameters::ttl(node.parameters()), node.state_log()),
             peers: Peers::new(&node),
             redirect_counter,
             node: node.clone(),
@@ -228,26 +223,15 @@ impl Links for CachedLinks {
         self.write(code, Write::Create { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(alias, Write::Claim { alias: alias.to_owned(), url: url.to_owned() }).await
-    }
-
-    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(code, Write::Retarget { code: code.to_owned(), url: url.to_owned() }).await
+    async fn write_link(&self, write: Write) -> Result<WriteResult, Unavailable> {
+        let code = write.code().to_owned();
+        self.write(&code, write).await
     }
 
     async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
         let write =
             Write::CompareAndSet { code: code.to_owned(), old: expected_url.to_owned(), new: new_url.to_owned() };
         self.write(code, write).await
-    }
-
-    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        self.write(code, Write::Delete { code: code.to_owned() }).await
-    }
-
-    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(code, Write::CompareAndDelete { code: code.to_owned(), old: expected_url.to_owned() }).await
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {

@@ -2,7 +2,7 @@
 //! target. An entry that has not been validated recently is served only if Redis is unreachable.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use crate::annotations::storage::{StoredValue, Version};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// One version of a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,7 +107,7 @@ impl Cache {
     }
 
     fn entries(&self) -> MutexGuard<'_, BTreeMap<String, CachedEntry>> {
-        self.entries.lock().expect("the mutex is not poisoned")
+        self.entries.lock()
     }
 }
 

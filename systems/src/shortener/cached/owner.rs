@@ -2,8 +2,8 @@
 //! forward reads and writes to the owner. An ordinary read falls back to Redis if the owner is unreachable.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -18,13 +18,13 @@ use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers}
 use crate::hash_ring::HashRing;
 use crate::net::http;
 use crate::net::peers::Peers;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 use crate::servers::spawn_peer_server;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
-use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{System, claims};
+use crate::sync::Mutex;
+use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::description::SystemDescription;
+use crate::system::{System, claims, fixed_in};
 
 /// The link shortener on a single Redis server, with each link cached only on its owner.
 pub const REDIS_RING: System = System {
@@ -52,30 +52,24 @@ pub const REDIS_RING_TWICE: System = System {
     claims: claims::WEAKENED_TIMELINE,
     story: SystemDescription {
         mechanism: "This variant is `redis-ring`, except that the owner does not detect duplicate requests.",
-        failures: &[FailureMode {
-            anomalies: &["never-written", "stale-read", "non-linearizable", "thin-air-read"],
-            steps: &[],
-            remedy: "Check each write's idempotency key, and respond to a duplicate with the original result.",
-            variant: Some("redis-ring"),
-            cost: "The owner must remember the results of each node's recent requests.",
-        }],
+        failures: &[fixed_in(
+            "redis-ring",
+            &["never-written", "stale-read", "non-linearizable", "thin-air-read"],
+            "Check each write's idempotency key, and respond to a duplicate with the original result.",
+            "The owner must remember the results of each node's recent requests.",
+        )],
     },
     start: |node| start(node, DuplicatePolicy::Reexecute),
     ..REDIS_RING
 };
 
-pub(crate) const REDIS_RING_TWICE_FLAW: Flaw = Flaw {
-    variant: &REDIS_RING_TWICE,
-    kind: FlawKind::Bug,
-    correct_system: "redis-ring",
-    description: "a link's owner does not check idempotency keys",
-    source: source_file!("shortener/cached/owner.rs"),
-    triggers: &[Trigger {
-        workload: "lifecycle",
-        nemesis: "late",
-        anomalies: &["never-written", "thin-air-read", "non-linearizable"],
-    }],
-};
+pub(crate) const REDIS_RING_TWICE_FLAW: Flaw = Flaw::bug(
+    &REDIS_RING_TWICE,
+    "redis-ring",
+    "a link's owner does not check idempotency keys",
+    source_file!("shortener/cached/owner.rs"),
+    &[Trigger::new("lifecycle", "late", &["never-written", "thin-air-read", "non-linearizable"])],
+);
 
 /// How an owner handles a duplicate request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +86,7 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
             node_id: node.id.clone(),
             ring: Arc::new(HashRing::new(&node.all_nodes())),
             store: Store::new(&node),
-            cache: Cache::new(super::parameters::ttl(node.parameters()), StateLog::new(&node.id, &node.board)),
+            cache: Cache::new(super::parameters::ttl(node.parameters()), node.state_log()),
             peers: Peers::new(&node),
             redirect_counter: RedirectCounter::open(&node).await?,
             cas_timeout: cas_timeout(&node),
@@ -159,7 +153,7 @@ impl OwnerCachedLinks {
 
     /// Returns the cell that holds, or will hold, the result of this write.
     fn result_cell(&self, (incarnation, sequence_number): IdempotencyKey) -> Arc<OnceCell<Reply>> {
-        let mut recent_writes = self.recent_writes.lock().expect("the mutex is not poisoned");
+        let mut recent_writes = self.recent_writes.lock();
         let results = recent_writes.entry(incarnation).or_default();
         *results = results.split_off(&sequence_number.saturating_sub(DEDUP_WINDOW));
         results.entry(sequence_number).or_default().clone()
@@ -211,8 +205,15 @@ impl OwnerCachedLinks {
             Err(error) => Err(Unavailable::NoEffect(error.to_string())),
         }
     }
+}
 
-    async fn write(&self, write: Write) -> Result<WriteResult, Unavailable> {
+#[async_trait]
+impl Links for OwnerCachedLinks {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        self.write_link(Write::Create { code: code.to_owned(), url: url.to_owned() }).await
+    }
+
+    async fn write_link(&self, write: Write) -> Result<WriteResult, Unavailable> {
         let Some(owner) = self.remote_owner(write.code()) else { return self.write_as_owner(&write).await };
         let timeout = match write {
             Write::CompareAndSet { .. } | Write::CompareAndDelete { .. } => self.cas_timeout,
@@ -225,38 +226,6 @@ impl OwnerCachedLinks {
             Reply::Written(result) => Ok(result?),
             reply => Err(Unavailable::MayTakeEffect(format!("{owner} answered {reply:?}"))),
         }
-    }
-}
-
-#[async_trait]
-impl Links for OwnerCachedLinks {
-    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Create { code: code.to_owned(), url: url.to_owned() }).await
-    }
-
-    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Claim { alias: alias.to_owned(), url: url.to_owned() }).await
-    }
-
-    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Retarget { code: code.to_owned(), url: url.to_owned() }).await
-    }
-
-    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::CompareAndSet {
-            code: code.to_owned(),
-            old: expected_url.to_owned(),
-            new: new_url.to_owned(),
-        })
-        .await
-    }
-
-    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Delete { code: code.to_owned() }).await
-    }
-
-    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::CompareAndDelete { code: code.to_owned(), old: expected_url.to_owned() }).await
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {

@@ -11,7 +11,7 @@ use super::owner::REDIS_RING;
 use crate::redis::AppendFsync;
 use crate::shortener::redis::parameters::{FSYNC, NEVER_SYNCS, SYNCS_EVERY_SECOND, WITHOUT_POWER_LOSS};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, FsyncPolicy, Level, System};
+use crate::system::{FsyncPolicy, Level, System, claims};
 
 const TTL: Parameter = Parameter {
     name: "ttl",
@@ -67,7 +67,7 @@ pub(super) fn ttl(parameters: Parameters) -> Duration {
 fn derive(mut system: System, parameters: Parameters) -> Consequences {
     if AppendFsync::from_parameters(parameters) != AppendFsync::Always {
         system.redis = Some(FsyncPolicy::EverySecond);
-        system.claims = &[Claim { level: Level::Timeline, under: WITHOUT_POWER_LOSS, weakened: false }];
+        system.claims = const { &[claims::holds(Level::Timeline, WITHOUT_POWER_LOSS)] };
     }
     Consequences { convergence_time: ttl(parameters), ..Consequences::new(system) }
 }

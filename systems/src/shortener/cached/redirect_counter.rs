@@ -5,13 +5,14 @@
 //! it had not synced yet. The next incarnation therefore starts a new list under a new name.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
+use crate::sync::Mutex;
 
 /// The maximum number of redirects in one reply.
 const MAX_BATCH_SIZE: usize = 500;
@@ -81,7 +82,7 @@ impl RedirectCounter {
         let code: Arc<str> = code.into();
         // Append to the journal first, so that the order on disk matches the order in the list.
         self.journal.append(&Record::Followed(code.clone()))?;
-        self.lists().append(&self.incarnation, code);
+        self.lists.lock().append(&self.incarnation, code);
         self.journal.sync().await
     }
 
@@ -92,17 +93,22 @@ impl RedirectCounter {
 
     /// Returns the number of redirects for a link that this node knows about.
     pub(super) fn redirect_count(&self, code: &str) -> u64 {
-        self.lists().counts_by_code.get(code).copied().unwrap_or(0)
+        self.lists.lock().counts_by_code.get(code).copied().unwrap_or(0)
     }
 
     /// Returns the length of each incarnation's list on this node.
     pub(super) fn list_lengths(&self) -> ListLengths {
-        self.lists().codes_by_incarnation.iter().map(|(incarnation, list)| (incarnation.clone(), list.len())).collect()
+        self.lists
+            .lock()
+            .codes_by_incarnation
+            .iter()
+            .map(|(incarnation, list)| (incarnation.clone(), list.len()))
+            .collect()
     }
 
     /// Returns up to [`MAX_BATCH_SIZE`] redirects that a peer is missing, given the lengths of the peer's lists.
     pub(super) fn segments_missing_from(&self, peer_lengths: &ListLengths) -> Vec<Segment> {
-        let lists = self.lists();
+        let lists = self.lists.lock();
         let mut remaining_capacity = MAX_BATCH_SIZE;
         let mut segments = Vec::new();
         for (incarnation, list) in &lists.codes_by_incarnation {
@@ -123,7 +129,7 @@ impl RedirectCounter {
 
     /// Merges segments from another node. Redirects that this node already has are ignored.
     pub(super) fn merge(&self, segments: Vec<Segment>) {
-        let mut lists = self.lists();
+        let mut lists = self.lists.lock();
         for Segment { incarnation, after, followed } in segments {
             let local_len = lists.codes_by_incarnation.get(&incarnation).map_or(0, Vec::len);
             let Some(overlap_len) = local_len.checked_sub(after) else { continue };
@@ -131,10 +137,6 @@ impl RedirectCounter {
                 lists.append(&incarnation, code);
             }
         }
-    }
-
-    fn lists(&self) -> MutexGuard<'_, RedirectLists> {
-        self.lists.lock().expect("the mutex is not poisoned")
     }
 }
 

@@ -2,130 +2,117 @@
 
 use super::CRDT;
 use super::variant::{CORRECT_CONFIG, MergeStrategy, VariantConfig, start};
-use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{System, claims};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::description::SystemDescription;
+use crate::system::{System, claims, fixed_in};
+
+/// The correct system with its claim marked as weakened, so that the checkers must refute the claim.
+const WEAKENED: System = System { claims: claims::WEAKENED_EVENTUAL, ..CRDT };
 
 /// A buggy variant in which a peer's state overwrites the local state.
 pub const CRDT_LOSSY: System = System {
     name: "crdt-lossy",
     about: "`crdt`, but a peer's state overwrites the local state instead of being merged",
     gives_up: "concurrent updates to a link: some are lost, and redirect counts can decrease",
-    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "Every node stores all links, serves requests from its local replica and pulls changes from its \
                     peers. The pulled state overwrites the local state.",
-        failures: &[FailureMode {
-            anomalies: &["overwritten", "divergence", "lost", "below-lower-bound", "stale-read", "non-linearizable"],
-            steps: &[],
-            remedy: "Merge the two copies instead of overwriting one of them.",
-            variant: Some("crdt"),
-            cost: "Each copy needs metadata that records which nodes have updated it.",
-        }],
+        failures: &[fixed_in(
+            "crdt",
+            &["overwritten", "divergence", "lost", "below-lower-bound", "stale-read", "non-linearizable"],
+            "Merge the two copies instead of overwriting one of them.",
+            "Each copy needs metadata that records which nodes have updated it.",
+        )],
     },
     start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::Replace, ..CORRECT_CONFIG }),
-    ..CRDT
+    ..WEAKENED
 };
 
-pub(crate) const CRDT_LOSSY_FLAW: Flaw = Flaw {
-    variant: &CRDT_LOSSY,
-    kind: FlawKind::Bug,
-    correct_system: "crdt",
-    description: "a node overwrites its own copy of a link with a peer's copy instead of merging the two",
-    source: source_file!("shortener/crdt/store.rs"),
-    triggers: &[Trigger {
-        workload: "counter",
-        nemesis: "none",
-        anomalies: &["below-lower-bound", "inexact-final-read"],
-    }],
-};
+pub(crate) const CRDT_LOSSY_FLAW: Flaw = Flaw::bug(
+    &CRDT_LOSSY,
+    "crdt",
+    "a node overwrites its own copy of a link with a peer's copy instead of merging the two",
+    source_file!("shortener/crdt/store.rs"),
+    &[Trigger::new("counter", "none", &["below-lower-bound", "inexact-final-read"])],
+);
 
 /// A buggy variant that counts the same redirects again on every merge.
 pub const CRDT_SUM: System = System {
     name: "crdt-sum",
     about: "`crdt`, but merging adds up the redirect counts instead of taking the maximum",
     gives_up: "correct redirect counts: they grow with every merge",
-    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a merge adds up the two redirect counts for each node instead \
                     of taking the maximum.",
-        failures: &[FailureMode {
-            anomalies: &["above-upper-bound", "inexact-final-read"],
-            steps: &[],
-            remedy: "Take the maximum of each node's count, which makes the merge idempotent.",
-            variant: Some("crdt"),
-            cost: "None. The messages stay the same.",
-        }],
+        failures: &[fixed_in(
+            "crdt",
+            &["above-upper-bound", "inexact-final-read"],
+            "Take the maximum of each node's count, which makes the merge idempotent.",
+            "None. The messages stay the same.",
+        )],
     },
     start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::AddCounts, ..CORRECT_CONFIG }),
-    ..CRDT
+    ..WEAKENED
 };
 
-pub(crate) const CRDT_SUM_FLAW: Flaw = Flaw {
-    variant: &CRDT_SUM,
-    kind: FlawKind::Bug,
-    correct_system: "crdt",
-    description: "merging two replicas adds their counts instead of taking the maximum",
-    source: source_file!("shortener/crdt/store.rs"),
-    triggers: &[Trigger { workload: "counter", nemesis: "none", anomalies: bugs::OVERCOUNTS }],
-};
+pub(crate) const CRDT_SUM_FLAW: Flaw = Flaw::bug(
+    &CRDT_SUM,
+    "crdt",
+    "merging two replicas adds their counts instead of taking the maximum",
+    source_file!("shortener/crdt/store.rs"),
+    &[Trigger::new("counter", "none", bugs::OVERCOUNTS)],
+);
 
 /// A buggy variant in which a node acknowledges a change before syncing it to disk.
 pub const CRDT_NO_FSYNC: System = System {
     name: "crdt-no-fsync",
     about: "`crdt`, but a node acknowledges a write before syncing it to disk",
     gives_up: "durability: a write is lost if every node that has it loses power before syncing it",
-    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a node acknowledges a write as soon as the write is in memory.",
-        failures: &[FailureMode {
-            anomalies: &["lost", "below-lower-bound", "inexact-final-read", "divergence"],
-            steps: &[],
-            remedy: "Sync the journal to disk before acknowledging a write.",
-            variant: Some("crdt"),
-            cost: "One fsync per write.",
-        }],
+        failures: &[fixed_in(
+            "crdt",
+            &["lost", "below-lower-bound", "inexact-final-read", "divergence"],
+            "Sync the journal to disk before acknowledging a write.",
+            "One fsync per write.",
+        )],
     },
     start: |node| start(node, VariantConfig { sync_before_ack: false, ..CORRECT_CONFIG }),
-    ..CRDT
+    ..WEAKENED
 };
 
-pub(crate) const CRDT_NO_FSYNC_FLAW: Flaw = Flaw {
-    variant: &CRDT_NO_FSYNC,
-    kind: FlawKind::Bug,
-    correct_system: "crdt",
-    description: "a node acknowledges a write before syncing it to disk",
-    source: source_file!("shortener/crdt/store.rs"),
-    triggers: &[Trigger { workload: "set", nemesis: "power-loss", anomalies: bugs::LOST_WRITES }],
-};
+pub(crate) const CRDT_NO_FSYNC_FLAW: Flaw = Flaw::bug(
+    &CRDT_NO_FSYNC,
+    "crdt",
+    "a node acknowledges a write before syncing it to disk",
+    source_file!("shortener/crdt/store.rs"),
+    &[Trigger::new("set", "power-loss", bugs::LOST_WRITES)],
+);
 
 /// A buggy variant in which a replica that has not seen a deletion restores the deleted link.
 pub const CRDT_RESURRECTS: System = System {
     name: "crdt-resurrects",
     about: "`crdt`, but merging ignores deletions, so a deleted link comes back",
     gives_up: "deletions",
-    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a merge keeps every URL that either replica has, including \
                     deleted URLs.",
-        failures: &[FailureMode {
-            anomalies: &["overwritten", "divergence", "lost"],
-            steps: &[],
-            remedy: "Track which updates each replica has seen. If a replica has seen a URL and no longer has it, the \
-                     URL was deleted.",
-            variant: Some("crdt"),
-            cost: "A version vector per link, or a tombstone per deletion.",
-        }],
+        failures: &[fixed_in(
+            "crdt",
+            &["overwritten", "divergence", "lost"],
+            "Track which updates each replica has seen. If a replica has seen a URL and no longer has it, the \
+             URL was deleted.",
+            "A version vector per link, or a tombstone per deletion.",
+        )],
     },
     start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::KeepRemoved, ..CORRECT_CONFIG }),
-    ..CRDT
+    ..WEAKENED
 };
 
-pub(crate) const CRDT_RESURRECTS_FLAW: Flaw = Flaw {
-    variant: &CRDT_RESURRECTS,
-    kind: FlawKind::Bug,
-    correct_system: "crdt",
-    description: "merging two replicas ignores deletions",
-    source: source_file!("shortener/crdt/store.rs"),
-    triggers: &[Trigger { workload: "lifecycle", nemesis: "none", anomalies: &["overwritten", "divergence"] }],
-};
+pub(crate) const CRDT_RESURRECTS_FLAW: Flaw = Flaw::bug(
+    &CRDT_RESURRECTS,
+    "crdt",
+    "merging two replicas ignores deletions",
+    source_file!("shortener/crdt/store.rs"),
+    &[Trigger::new("lifecycle", "none", &["overwritten", "divergence"])],
+);

@@ -1,8 +1,8 @@
 //! The catalog entry of `crdt`: its guarantees, and the text for listings and reports.
 
 use super::variant::{CORRECT_CONFIG, start};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{LossReason, Offer, System, claims};
+use crate::system::description::SystemDescription;
+use crate::system::{LossReason, Offer, System, claims, fixed_in};
 
 /// Any other lost write is a bug.
 pub(super) const LOSS_REASONS: &[LossReason] =
@@ -24,34 +24,30 @@ pub const CRDT: System = System {
                     gives the same result in any order. Among concurrent updates, the highest hybrid logical clock \
                     timestamp wins, and the other updates are kept as siblings.",
         failures: &[
-            FailureMode {
-                anomalies: &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
-                steps: &[],
-                remedy: "Use a majority quorum for every read and write.",
-                variant: Some("quorum"),
-                cost: "At least one round trip per request, and no service on the minority side of a partition.",
-            },
-            FailureMode {
-                anomalies: &["lost"],
-                steps: &[],
-                remedy: "Order the writes with version numbers from a majority quorum, instead of with clocks.",
-                variant: Some("quorum"),
-                cost: "Two round trips per write, and no service on the minority side of a partition.",
-            },
-            FailureMode {
-                anomalies: &["lost-delete"],
-                steps: &[],
-                remedy: "Order the deletes and the other writes in one place, or by consensus.",
-                variant: Some("raft"),
-                cost: "A round trip to a majority for each write, and no writes on the minority side of a partition.",
-            },
-            FailureMode {
-                anomalies: &["lost-update"],
-                steps: &[],
-                remedy: "Decide each claim in one place, or by consensus.",
-                variant: Some("raft"),
-                cost: "A round trip to a majority for each claim, and no claims on the minority side of a partition.",
-            },
+            fixed_in(
+                "quorum",
+                &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
+                "Use a majority quorum for every read and write.",
+                "At least one round trip per request, and no service on the minority side of a partition.",
+            ),
+            fixed_in(
+                "quorum",
+                &["lost"],
+                "Order the writes with version numbers from a majority quorum, instead of with clocks.",
+                "Two round trips per write, and no service on the minority side of a partition.",
+            ),
+            fixed_in(
+                "raft",
+                &["lost-delete"],
+                "Order the deletes and the other writes in one place, or by consensus.",
+                "A round trip to a majority for each write, and no writes on the minority side of a partition.",
+            ),
+            fixed_in(
+                "raft",
+                &["lost-update"],
+                "Decide each claim in one place, or by consensus.",
+                "A round trip to a majority for each claim, and no claims on the minority side of a partition.",
+            ),
         ],
     },
     start: |node| start(node, CORRECT_CONFIG),

@@ -2,7 +2,7 @@
 //! vector that is adopted from a peer is synced before it is advertised.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes::{ItemOperations, Parents};
@@ -20,6 +20,7 @@ use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::shortener::Unavailable;
+use crate::sync::Mutex;
 
 /// A journal record. Replay uses the last record of each link, and merges all version vectors.
 #[derive(Debug, Serialize, Deserialize)]
@@ -150,8 +151,9 @@ impl Store {
                 Ok(result) => result,
                 Err(result) => return Ok(result),
             };
+            // A change that was never appended has no effect.
             self.append(&mut state, &Record::Change(code.to_owned(), link.clone(), dot.clone()))
-                .map_err(|error| no_effect_error(&error))?;
+                .map_err(|error| Unavailable::NoEffect(error.to_string()))?;
             tracing::debug!("changes its own replica of {code}, which peers will pull");
             self.changes.record((code, dot.by.node()), dot.at.0);
             self.state_log.in_place(self.journal.last_write()).report_value(code, link.describe());
@@ -288,11 +290,6 @@ impl Store {
     }
 
     fn state(&self) -> MutexGuard<'_, StoreState> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock()
     }
-}
-
-/// Converts a failed append into an error. A change that was never appended has no effect.
-fn no_effect_error(error: &DiskError) -> Unavailable {
-    Unavailable::NoEffect(error.to_string())
 }

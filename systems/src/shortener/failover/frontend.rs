@@ -19,15 +19,11 @@ const PRIMARY_TIMEOUT: Duration = Duration::from_millis(600);
 
 /// A node's HTTP frontend.
 pub(super) struct Frontend {
-    server: Server,
-    peers: Peers<Request, Reply>,
+    pub(super) server: Server,
+    pub(super) peers: Peers<Request, Reply>,
 }
 
 impl Frontend {
-    pub(super) fn new(server: Server, peers: Peers<Request, Reply>) -> Frontend {
-        Frontend { server, peers }
-    }
-
     async fn execute_on_primary(&self, operation: Operation) -> Result<Outcome, Unavailable> {
         let primary = self.server.leadership().primary;
         let reply = if primary == self.server.node_id {
@@ -50,13 +46,6 @@ impl Frontend {
             reply => Err(unexpected_reply(&reply)),
         }
     }
-
-    async fn write(&self, write: Write) -> Result<WriteResult, Unavailable> {
-        match self.execute_on_primary(Operation::Write(write)).await? {
-            Outcome::Answered(result) => Ok(result),
-            outcome => Err(unexpected_reply(&outcome)),
-        }
-    }
 }
 
 /// Returns the error for a reply that does not match the request.
@@ -67,27 +56,14 @@ fn unexpected_reply(reply: &impl std::fmt::Debug) -> Unavailable {
 #[async_trait]
 impl Links for Frontend {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Create { code: code.into(), url: url.into() }).await
+        self.write_link(Write::Create { code: code.into(), url: url.into() }).await
     }
 
-    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Claim { alias: alias.into(), url: url.into() }).await
-    }
-
-    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Retarget { code: code.into(), url: url.into() }).await
-    }
-
-    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::CompareAndSet { code: code.into(), old: expected_url.into(), new: new_url.into() }).await
-    }
-
-    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::Delete { code: code.into() }).await
-    }
-
-    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::CompareAndDelete { code: code.into(), old: expected_url.into() }).await
+    async fn write_link(&self, write: Write) -> Result<WriteResult, Unavailable> {
+        match self.execute_on_primary(Operation::Write(write)).await? {
+            Outcome::Answered(result) => Ok(result),
+            outcome => Err(unexpected_reply(&outcome)),
+        }
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {

@@ -49,9 +49,9 @@ use crate::net::peers::Peers;
 use crate::node::{Node, NodeFuture};
 use crate::redis::AppendFsync;
 use crate::servers::spawn_peer_server;
-use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::description::{LOST_WRITE_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System, claims, fixed_in};
 use frontend::Frontend;
 use operation::{Operation, Outcome};
 use sentinel::Sentinel;
@@ -60,10 +60,8 @@ use store::{Entry, LogPosition};
 
 /// Without a failover, the system behaves like a single Redis server. The checkers are expected to refute the claim
 /// under faults that cause a failover.
-const CLAIMS: &[Claim] = &[
-    Claim { level: Level::Linearizable, under: &["none", "skew"], weakened: false },
-    Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true },
-];
+const CLAIMS: &[Claim] =
+    &[claims::holds(Level::Linearizable, &["none", "skew"]), claims::weakened(Level::Linearizable, BASELINE_FAULTS)];
 
 /// The link shortener with Sentinel-style failover. It is linearizable as long as no failover happens.
 pub const REDIS_FAILOVER: System = System {
@@ -79,14 +77,13 @@ pub const REDIS_FAILOVER: System = System {
         mechanism: "One primary executes every operation and acknowledges it immediately. Replication is \
                     asynchronous. When a majority of the sentinels agree that the primary is down, they promote a \
                     replica and start a new epoch.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Make writes wait for a majority (WAIT). Some can still be lost.",
-            variant: Some("redis-wait"),
-            cost: "One round trip to a majority per write, and no writes on the minority side. WAIT reduces lost \
-                   writes but does not eliminate them.",
-        }],
+        failures: &[fixed_in(
+            "redis-wait",
+            LOST_WRITE_ANOMALIES,
+            "Make writes wait for a majority (WAIT). Some can still be lost.",
+            "One round trip to a majority per write, and no writes on the minority side. WAIT reduces lost \
+             writes but does not eliminate them.",
+        )],
     },
     start: |node| {
         let variant = VariantConfig::new(node.parameters(), node.all_nodes().len());
@@ -94,14 +91,13 @@ pub const REDIS_FAILOVER: System = System {
     },
 };
 
-pub(crate) const REDIS_FAILOVER_FLAW: Flaw = Flaw {
-    variant: &REDIS_FAILOVER,
-    kind: FlawKind::TradeOff,
-    correct_system: "redis",
-    description: "the primary responds without waiting for any replica, even if another node has replaced it",
-    source: source_file!("shortener/failover/primary.rs"),
-    triggers: &[Trigger { workload: "set", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
-};
+pub(crate) const REDIS_FAILOVER_FLAW: Flaw = Flaw::trade_off(
+    &REDIS_FAILOVER,
+    "redis",
+    "the primary responds without waiting for any replica, even if another node has replaced it",
+    source_file!("shortener/failover/primary.rs"),
+    &[Trigger::new("set", "partition", bugs::LOST_WRITES)],
+);
 
 /// A buggy variant in which a write waits for a majority, but is executed and visible even if it never reaches a
 /// majority.
@@ -115,14 +111,13 @@ pub const REDIS_WAIT: System = System {
         mechanism: "One primary executes every operation immediately and replicates its log. It acknowledges a write \
                     once a majority of the nodes has received it. At a failover, the sentinels promote the replica \
                     with the longest log.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Execute a command only after a majority has logged it, and make every response wait for that \
-                     (Raft).",
-            variant: Some("raft"),
-            cost: "One round trip to a majority per operation, including reads.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            LOST_WRITE_ANOMALIES,
+            "Execute a command only after a majority has logged it, and make every response wait for that \
+             (Raft).",
+            "One round trip to a majority per operation, including reads.",
+        )],
     },
     start: |node| {
         let variant = VariantConfig::new(parameters::WAIT_FOR_MAJORITY, node.all_nodes().len());
@@ -131,15 +126,14 @@ pub const REDIS_WAIT: System = System {
     ..REDIS_FAILOVER
 };
 
-pub(crate) const REDIS_WAIT_FLAW: Flaw = Flaw {
-    variant: &REDIS_WAIT,
-    kind: FlawKind::TradeOff,
-    correct_system: "redis",
-    description: "WAIT delays only the acknowledgment. The primary serves data that no majority has confirmed, and a \
-                  failover can promote a replica that lacks a write",
-    source: source_file!("shortener/failover/primary.rs"),
-    triggers: &[Trigger { workload: "claim", nemesis: "partition", anomalies: bugs::STALE_READS_OR_LOST_UPDATES }],
-};
+pub(crate) const REDIS_WAIT_FLAW: Flaw = Flaw::trade_off(
+    &REDIS_WAIT,
+    "redis",
+    "WAIT delays only the acknowledgment. The primary serves data that no majority has confirmed, and a \
+     failover can promote a replica that lacks a write",
+    source_file!("shortener/failover/primary.rs"),
+    &[Trigger::new("claim", "partition", bugs::STALE_READS_OR_LOST_UPDATES)],
+);
 
 /// A buggy variant in which an old primary with many unreplicated writes can win when a partition heals.
 pub const REDIS_WAIT_LONGEST: System = System {
@@ -150,13 +144,12 @@ pub const REDIS_WAIT_LONGEST: System = System {
         mechanism: "One primary executes every operation immediately and replicates its log. It acknowledges a write \
                     once a majority of the nodes has received it. The longest log wins an election. The longest log \
                     also wins when two primaries meet after a partition.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Let the primary with the higher epoch win, regardless of the length of its log.",
-            variant: Some("redis-wait"),
-            cost: "The old primary's unacknowledged writes are discarded, which is safe.",
-        }],
+        failures: &[fixed_in(
+            "redis-wait",
+            LOST_WRITE_ANOMALIES,
+            "Let the primary with the higher epoch win, regardless of the length of its log.",
+            "The old primary's unacknowledged writes are discarded, which is safe.",
+        )],
     },
     start: |node| {
         let variant = VariantConfig::new(parameters::WAIT_FOR_MAJORITY, node.all_nodes().len());
@@ -165,14 +158,13 @@ pub const REDIS_WAIT_LONGEST: System = System {
     ..REDIS_WAIT
 };
 
-pub(crate) const REDIS_WAIT_LONGEST_FLAW: Flaw = Flaw {
-    variant: &REDIS_WAIT_LONGEST,
-    kind: FlawKind::Bug,
-    correct_system: "redis",
-    description: "when two primaries meet, the longer log wins regardless of its epoch",
-    source: source_file!("shortener/failover/server.rs"),
-    triggers: &[Trigger { workload: "set", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
-};
+pub(crate) const REDIS_WAIT_LONGEST_FLAW: Flaw = Flaw::bug(
+    &REDIS_WAIT_LONGEST,
+    "redis",
+    "when two primaries meet, the longer log wins regardless of its epoch",
+    source_file!("shortener/failover/server.rs"),
+    &[Trigger::new("set", "partition", bugs::LOST_WRITES)],
+);
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
@@ -279,7 +271,7 @@ fn start(node: Node, variant: VariantConfig) -> NodeFuture {
         server.start_replication(&peers);
         server.start_background_sync();
         sentinel.start_monitoring();
-        let frontend = Frontend::new(server.clone(), peers);
+        let frontend = Frontend { server: server.clone(), peers };
         spawn_peer_server(node.clone(), async move |_, request| handle_request(&server, &sentinel, request).await);
         http::serve(&node.net, api::router(frontend)).await
     })

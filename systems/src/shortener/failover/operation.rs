@@ -108,14 +108,16 @@ impl RecordingEngine<'_> {
                 let set_reply = self.run_command(&["SET", &link_key(code), url, "XX"]);
                 set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done)
             }
-            Write::CompareAndSet { code, old: expected_url, new: new_url } => {
-                self.compare_and_set(code, expected_url, new_url)
-            }
             Write::Delete { code } => self.delete(code),
-            Write::CompareAndDelete { code, old } => match self.run_command(&["GET", &link_key(code)]) {
-                Some(current_url) if current_url == *old => self.delete(code),
-                current_url => WriteResult::Refused(current_url),
-            },
+            Write::CompareAndSet { code, old, .. } | Write::CompareAndDelete { code, old } => {
+                let current_url = self.run_command(&["GET", &link_key(code)]);
+                if current_url.as_ref() != Some(old) {
+                    return WriteResult::Refused(current_url);
+                }
+                let Write::CompareAndSet { new, .. } = write else { return self.delete(code) };
+                self.run_command(&["SET", &link_key(code), new]);
+                WriteResult::Done
+            }
         }
     }
 
@@ -128,14 +130,5 @@ impl RecordingEngine<'_> {
         let deleted_url = self.run_command(&["GETDEL", &link_key(code)]);
         self.run_command(&["DEL", &redirects_key(code)]);
         deleted_url.map_or(WriteResult::Absent, |_| WriteResult::Done)
-    }
-
-    fn compare_and_set(&mut self, code: &str, expected_url: &str, new_url: &str) -> WriteResult {
-        let current_url = self.run_command(&["GET", &link_key(code)]);
-        if current_url.as_deref() != Some(expected_url) {
-            return WriteResult::Refused(current_url);
-        }
-        self.run_command(&["SET", &link_key(code), new_url]);
-        WriteResult::Done
     }
 }

@@ -3,7 +3,7 @@
 //! The winner promotes the replica with the longest log.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -18,6 +18,7 @@ use super::store::LogPosition;
 use super::{PEER_TIMEOUT, Reign, Reply, Request};
 use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
+use crate::sync::Mutex;
 
 /// The interval between pings to each node.
 const PING_INTERVAL: Duration = Duration::from_millis(250);
@@ -104,7 +105,7 @@ impl Sentinel {
         else {
             return None;
         };
-        self.last_reply_times.lock().expect("the mutex is not poisoned").insert(peer.clone(), Instant::now());
+        self.last_reply_times.lock().insert(peer.clone(), Instant::now());
         self.server.observe_leadership(leadership);
         Some(log_end)
     }
@@ -120,15 +121,14 @@ impl Sentinel {
     }
 
     fn is_silent_for(&self, peer: &str, duration: Duration) -> bool {
-        let last_reply_times = self.last_reply_times.lock().expect("the mutex is not poisoned");
-        last_reply_times.get(peer).is_some_and(|time| time.elapsed() > duration)
+        self.last_reply_times.lock().get(peer).is_some_and(|time| time.elapsed() > duration)
     }
 
     /// Grants a vote to the first candidate that requests it in an epoch.
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let is_granted = self.server.vote(epoch);
         if is_granted {
-            *self.defer_until.lock().expect("the mutex is not poisoned") = Instant::now()
+            *self.defer_until.lock() = Instant::now()
                 + FAILOVER_TIMEOUT * self.peers.timeout_scale()
                 + self.promotion_delay().unwrap_or_default();
         }
@@ -140,7 +140,7 @@ impl Sentinel {
     }
 
     async fn check_primary(&self) {
-        if Instant::now() < *self.defer_until.lock().expect("the mutex is not poisoned") {
+        if Instant::now() < *self.defer_until.lock() {
             return;
         }
         let leadership = self.server.leadership();

@@ -2,7 +2,7 @@
 //! roles.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -16,6 +16,7 @@ use crate::node::journal::Journal;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeError, spawn};
+use crate::sync::Mutex;
 
 /// A node's Redis server. Clones share the same state.
 #[derive(Clone)]
@@ -84,7 +85,7 @@ impl Server {
         }
 
         let state = ServerState {
-            store: Store::load(&node.disk).await?.with_state_log(StateLog::new(&node.id, &node.board)),
+            store: Store::load(&node.disk).await?.with_state_log(node.state_log()),
             persistent_state,
             persistent_journal,
             replica_log_ends: BTreeMap::new(),
@@ -107,7 +108,7 @@ impl Server {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, ServerState> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock()
     }
 
     /// Returns the current epoch and its primary, which may be this node.

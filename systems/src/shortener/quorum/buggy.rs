@@ -8,12 +8,12 @@ use super::startup::{start, start_altered};
 use super::variant::HandoffPolicy;
 use super::version::VersionSource;
 use super::{QUORUM, parameters};
-use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without, claims};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System, claims, fixed_in};
 
-/// The [`BASELINE_FAULTS`] nemeses without clock skew, for systems that rely on accurate clocks.
-const MINIMUM_WITHOUT_SKEW: &[&str] = &baseline_faults_without("skew");
+/// The correct system with its claim marked as weakened, so that the checkers must refute the claim.
+const WEAKENED: System = System { claims: claims::WEAKENED_LINEARIZABLE, ..QUORUM };
 
 /// A buggy variant in which a read can return an in-progress write that the next read misses.
 pub const QUORUM_NO_WRITE_BACK: System = System {
@@ -21,31 +21,28 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
     about: "`quorum` without read repair",
     gives_up: "linearizability: a read can return the old URL after another read has returned the new URL",
     source: "Lamport 1986, \"On interprocess communication\" (regular registers)",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read returns the highest version from a \
                     majority but does not write that version back.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Write the value back to a majority before returning it (read repair).",
-            variant: Some("quorum"),
-            cost: "A second round trip for reads that overlap a write.",
-        }],
+        failures: &[fixed_in(
+            "quorum",
+            STALE_READ_ANOMALIES,
+            "Write the value back to a majority before returning it (read repair).",
+            "A second round trip for reads that overlap a write.",
+        )],
     },
     start: |node| start(node, parameters::NO_WRITE_BACK),
-    ..QUORUM
+    ..WEAKENED
 };
 
-pub(crate) const QUORUM_NO_WRITE_BACK_FLAW: Flaw = Flaw {
-    variant: &QUORUM_NO_WRITE_BACK,
-    kind: FlawKind::TradeOff,
-    correct_system: "quorum",
-    description: "a read returns a value without first copying it to a majority (read repair)",
-    source: source_file!("shortener/quorum/register.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "mid-write", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_NO_WRITE_BACK_FLAW: Flaw = Flaw::trade_off(
+    &QUORUM_NO_WRITE_BACK,
+    "quorum",
+    "a read returns a value without first copying it to a majority (read repair)",
+    source_file!("shortener/quorum/register.rs"),
+    &[Trigger::new("retarget", "mid-write", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which a read quorum does not have to include the latest write.
 pub const QUORUM_WEAK: System = System {
@@ -53,30 +50,27 @@ pub const QUORUM_WEAK: System = System {
     about: "`quorum`, but reads and writes wait for only one replica (R + W ≤ N)",
     gives_up: "fresh reads: a read can miss any number of acknowledged writes",
     source: "DeCandia et al. 2007 (Dynamo), section 4.5",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A read or write completes as soon as one \
                     replica responds.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Make the read and write quorums overlap (R + W > N).",
-            variant: Some("quorum"),
-            cost: "Each request waits for a majority, and the minority side of a partition is unavailable.",
-        }],
+        failures: &[fixed_in(
+            "quorum",
+            STALE_READ_ANOMALIES,
+            "Make the read and write quorums overlap (R + W > N).",
+            "Each request waits for a majority, and the minority side of a partition is unavailable.",
+        )],
     },
     start: |node| start(node, parameters::WEAK),
-    ..QUORUM
+    ..WEAKENED
 };
 
-pub(crate) const QUORUM_WEAK_FLAW: Flaw = Flaw {
-    variant: &QUORUM_WEAK,
-    kind: FlawKind::TradeOff,
-    correct_system: "quorum",
-    description: "a read can miss every replica that has a write, because their quorums need not overlap (R + W ≤ N)",
-    source: source_file!("shortener/quorum/quorums.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_WEAK_FLAW: Flaw = Flaw::trade_off(
+    &QUORUM_WEAK,
+    "quorum",
+    "a read can miss every replica that has a write, because their quorums need not overlap (R + W ≤ N)",
+    source_file!("shortener/quorum/quorums.rs"),
+    &[Trigger::new("retarget", "partition", bugs::STALE_READS)],
+);
 
 /// A last-write-wins variant that orders writes by wall-clock time. It loses writes under clock skew.
 pub const QUORUM_LWW: System = System {
@@ -85,8 +79,8 @@ pub const QUORUM_LWW: System = System {
     gives_up: "acknowledged writes from a node whose clock is behind",
     source: "Kingsbury 2013, \"Call me maybe: Riak\" and \"Cassandra\"",
     claims: &[
-        Claim { level: Level::Linearizable, under: MINIMUM_WITHOUT_SKEW, weakened: false },
-        Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true },
+        claims::holds(Level::Linearizable, claims::WITHOUT_SKEW),
+        claims::weakened(Level::Linearizable, BASELINE_FAULTS),
     ],
     story: SystemDescription {
         mechanism: "Every node stores a replica of every link. Each write has a timestamp from the wall clock of the \
@@ -97,23 +91,21 @@ pub const QUORUM_LWW: System = System {
     ..QUORUM
 };
 
-pub(crate) const QUORUM_LWW_FLAW: Flaw = Flaw {
-    variant: &QUORUM_LWW,
-    kind: FlawKind::TradeOff,
-    correct_system: "quorum",
-    description: "the write with the highest wall-clock timestamp wins, even if it happened first",
-    source: source_file!("shortener/quorum/version.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "skew", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_LWW_FLAW: Flaw = Flaw::trade_off(
+    &QUORUM_LWW,
+    "quorum",
+    "the write with the highest wall-clock timestamp wins, even if it happened first",
+    source_file!("shortener/quorum/version.rs"),
+    &[Trigger::new("retarget", "skew", bugs::STALE_READS)],
+);
 
-pub(super) const CLOCK_SKEW_FAILURE: FailureMode = FailureMode {
-    anomalies: LOST_WRITE_ANOMALIES,
-    steps: &[],
-    remedy: "Use a version counter that is first read from a majority, instead of a timestamp.",
-    variant: Some("quorum"),
-    cost: "None in this system, because an update already starts by reading the link. A blind write would need an \
-           extra round trip.",
-};
+pub(super) const CLOCK_SKEW_FAILURE: FailureMode = fixed_in(
+    "quorum",
+    LOST_WRITE_ANOMALIES,
+    "Use a version counter that is first read from a majority, instead of a timestamp.",
+    "None in this system, because an update already starts by reading the link. A blind write would need an \
+     extra round trip.",
+);
 
 /// An always-writable variant in which nodes store hints for unreachable replicas. It loses linearizability as soon as
 /// a hint is used.
@@ -133,23 +125,21 @@ pub const QUORUM_SLOPPY: System = System {
     ..QUORUM
 };
 
-pub(crate) const QUORUM_SLOPPY_FLAW: Flaw = Flaw {
-    variant: &QUORUM_SLOPPY,
-    kind: FlawKind::TradeOff,
-    correct_system: "quorum",
-    description: "a node stands in for replicas that it cannot reach and counts them toward the quorum (a sloppy \
-                  quorum)",
-    source: source_file!("shortener/quorum/coordinator.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_SLOPPY_FLAW: Flaw = Flaw::trade_off(
+    &QUORUM_SLOPPY,
+    "quorum",
+    "a node stands in for replicas that it cannot reach and counts them toward the quorum (a sloppy \
+     quorum)",
+    source_file!("shortener/quorum/coordinator.rs"),
+    &[Trigger::new("retarget", "partition", bugs::STALE_READS)],
+);
 
-pub(super) const SLOPPY_QUORUM_FAILURE: FailureMode = FailureMode {
-    anomalies: LOST_WRITE_ANOMALIES,
-    steps: &[],
-    remedy: "Use strict quorums: count only the real replicas, and reject a request that cannot reach a majority.",
-    variant: Some("quorum"),
-    cost: "The minority side of a partition is unavailable.",
-};
+pub(super) const SLOPPY_QUORUM_FAILURE: FailureMode = fixed_in(
+    "quorum",
+    LOST_WRITE_ANOMALIES,
+    "Use strict quorums: count only the real replicas, and reject a request that cannot reach a majority.",
+    "The minority side of a partition is unavailable.",
+);
 
 /// A variant that combines sloppy quorums with last-write-wins, like Riak with `allow_mult` disabled.
 pub const QUORUM_SLOPPY_LWW: System = System {
@@ -168,25 +158,22 @@ pub const QUORUM_SLOPPY_LWW: System = System {
 
 pub(crate) const QUORUM_SLOPPY_LWW_FLAW: Flaw = Flaw {
     variant: &QUORUM_SLOPPY_LWW,
-    kind: FlawKind::TradeOff,
-    correct_system: "quorum",
-    description: "the write with the highest wall-clock timestamp wins, even if it happened first",
-    source: source_file!("shortener/quorum/version.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
+    triggers: &[Trigger::new("retarget", "partition", bugs::STALE_READS)],
+    ..QUORUM_LWW_FLAW
 };
 
 const SLOPPY_CLAIMS: &[Claim] = &[
-    Claim { level: Level::Linearizable, under: &["none"], weakened: false },
-    Claim { level: Level::Linearizable, under: &["partition"], weakened: true },
-    Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false },
+    claims::holds(Level::Linearizable, &["none"]),
+    claims::weakened(Level::Linearizable, &["partition"]),
+    claims::holds(Level::Eventual, BASELINE_FAULTS),
 ];
 
 /// The claims of `quorum-sloppy-lww`. If a clock jumps backward, a node's later write gets the older version.
 const SLOPPY_LWW_CLAIMS: &[Claim] = &[
-    Claim { level: Level::Linearizable, under: &["none"], weakened: false },
-    Claim { level: Level::Linearizable, under: &["partition"], weakened: true },
-    Claim { level: Level::Eventual, under: MINIMUM_WITHOUT_SKEW, weakened: false },
-    Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true },
+    claims::holds(Level::Linearizable, &["none"]),
+    claims::weakened(Level::Linearizable, &["partition"]),
+    claims::holds(Level::Eventual, claims::WITHOUT_SKEW),
+    claims::weakened(Level::Eventual, BASELINE_FAULTS),
 ];
 
 /// A buggy variant in which write quorums do not always overlap read quorums.
@@ -195,97 +182,88 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     about: "`quorum`, but the write quorum is one replica too small (R + W = N)",
     gives_up: "fresh reads: a read quorum can miss an acknowledged write",
     source: "Gifford 1979, \"Weighted voting for replicated data\"",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is `quorum`, except that the write quorum is one replica too small to overlap every \
                     read quorum.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Wait for a majority of the replicas (N / 2 + 1).",
-            variant: Some("quorum"),
-            cost: "Each write waits for one more replica.",
-        }],
+        failures: &[fixed_in(
+            "quorum",
+            STALE_READ_ANOMALIES,
+            "Wait for a majority of the replicas (N / 2 + 1).",
+            "Each write waits for one more replica.",
+        )],
     },
     // Deliberate bug in `quorum-off-by-one`.
     start: |node| {
         let minority = (node.all_nodes().len() - node.majority()).max(1);
         start_altered(node, Parameters::DEFAULTS, |variant| variant.write_quorum = QuorumRule::Any(minority))
     },
-    ..QUORUM
+    ..WEAKENED
 };
 
-pub(crate) const QUORUM_OFF_BY_ONE_FLAW: Flaw = Flaw {
-    variant: &QUORUM_OFF_BY_ONE,
-    kind: FlawKind::Bug,
-    correct_system: "quorum",
-    description: "a write waits for too few replicas to overlap with every read (R + W = N)",
-    source: source_file!("shortener/quorum/buggy.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "flapping", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_OFF_BY_ONE_FLAW: Flaw = Flaw::bug(
+    &QUORUM_OFF_BY_ONE,
+    "quorum",
+    "a write waits for too few replicas to overlap with every read (R + W = N)",
+    source_file!("shortener/quorum/buggy.rs"),
+    &[Trigger::new("retarget", "flapping", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which replicas acknowledge writes that are only in memory.
 pub const QUORUM_NO_FSYNC: System = System {
     name: "quorum-no-fsync",
     about: "`quorum`, but replicas acknowledge a write before syncing it to disk",
     gives_up: "durability: acknowledged writes are lost when several nodes lose power",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is `quorum`, except that a replica acknowledges a write as soon as the write is in \
                     memory.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Sync the journal to disk before a replica acknowledges a write.",
-            variant: Some("quorum"),
-            cost: "One fsync before every acknowledgment.",
-        }],
+        failures: &[fixed_in(
+            "quorum",
+            LOST_WRITE_ANOMALIES,
+            "Sync the journal to disk before a replica acknowledges a write.",
+            "One fsync before every acknowledgment.",
+        )],
     },
     start: |node| start_altered(node, Parameters::DEFAULTS, |variant| variant.sync_before_ack = false),
-    ..QUORUM
+    ..WEAKENED
 };
 
-pub(crate) const QUORUM_NO_FSYNC_FLAW: Flaw = Flaw {
-    variant: &QUORUM_NO_FSYNC,
-    kind: FlawKind::Bug,
-    correct_system: "quorum",
-    description: "replicas acknowledge a write before syncing it to disk",
-    source: source_file!("shortener/quorum/replica.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "power-loss", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_NO_FSYNC_FLAW: Flaw = Flaw::bug(
+    &QUORUM_NO_FSYNC,
+    "quorum",
+    "replicas acknowledge a write before syncing it to disk",
+    source_file!("shortener/quorum/replica.rs"),
+    &[Trigger::new("retarget", "power-loss", bugs::STALE_READS)],
+);
 
 /// A buggy variant in which two writers can generate the same version. Each replica keeps the write that arrives first.
 pub const QUORUM_TIED: System = System {
     name: "quorum-tied",
     about: "`quorum` without a tiebreaker, so concurrent writes can get the same version",
     gives_up: "agreement between replicas after concurrent writes",
-    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is `quorum`, except that a version does not include the writer's name. Two writers \
                     that read the same version therefore choose the same next version.",
-        failures: &[FailureMode {
-            anomalies: &["stale-read", "non-linearizable", "divergence"],
-            steps: &[],
-            remedy: "Break ties by the writer's node name, so that all replicas choose the same winner.",
-            variant: Some("quorum"),
-            cost: "A few bytes per version.",
-        }],
+        failures: &[fixed_in(
+            "quorum",
+            &["stale-read", "non-linearizable", "divergence"],
+            "Break ties by the writer's node name, so that all replicas choose the same winner.",
+            "A few bytes per version.",
+        )],
     },
     start: |node| {
         start_altered(node, Parameters::DEFAULTS, |variant| variant.version_source = VersionSource::CounterOnly)
     },
-    ..QUORUM
+    ..WEAKENED
 };
 
-pub(crate) const QUORUM_TIED_FLAW: Flaw = Flaw {
-    variant: &QUORUM_TIED,
-    kind: FlawKind::Bug,
-    correct_system: "quorum",
-    description: "version numbers have no tiebreaker, so each replica keeps whichever of two concurrent writes \
-                  arrives first",
-    source: source_file!("shortener/quorum/version.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "none", anomalies: bugs::STALE_READS }],
-};
+pub(crate) const QUORUM_TIED_FLAW: Flaw = Flaw::bug(
+    &QUORUM_TIED,
+    "quorum",
+    "version numbers have no tiebreaker, so each replica keeps whichever of two concurrent writes \
+     arrives first",
+    source_file!("shortener/quorum/version.rs"),
+    &[Trigger::new("retarget", "none", bugs::STALE_READS)],
+);
 
 /// A buggy variant that drops a hint if the first handoff attempt fails.
 pub const QUORUM_SLOPPY_FORGETFUL: System = System {
@@ -295,13 +273,12 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
     claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `quorum-sloppy`, except that a node tries only once to deliver each hint.",
-        failures: &[FailureMode {
-            anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
-            remedy: "Keep each hint until the target replica has acknowledged it.",
-            variant: Some("quorum-sloppy"),
-            cost: "Disk space for hints while a replica is unreachable.",
-        }],
+        failures: &[fixed_in(
+            "quorum-sloppy",
+            LOST_WRITE_ANOMALIES,
+            "Keep each hint until the target replica has acknowledged it.",
+            "Disk space for hints while a replica is unreachable.",
+        )],
     },
     start: |node| {
         start_altered(node, parameters::SLOPPY_QUORUMS, |variant| variant.hinted_handoff = Some(HandoffPolicy::Once))
@@ -309,11 +286,10 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
     ..QUORUM_SLOPPY
 };
 
-pub(crate) const QUORUM_SLOPPY_FORGETFUL_FLAW: Flaw = Flaw {
-    variant: &QUORUM_SLOPPY_FORGETFUL,
-    kind: FlawKind::Bug,
-    correct_system: "quorum-sloppy",
-    description: "a node that stores a write for an unreachable replica (a hint) drops it after one failed delivery",
-    source: source_file!("shortener/quorum/coordinator.rs"),
-    triggers: &[Trigger { workload: "set", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
-};
+pub(crate) const QUORUM_SLOPPY_FORGETFUL_FLAW: Flaw = Flaw::bug(
+    &QUORUM_SLOPPY_FORGETFUL,
+    "quorum-sloppy",
+    "a node that stores a write for an unreachable replica (a hint) drops it after one failed delivery",
+    source_file!("shortener/quorum/coordinator.rs"),
+    &[Trigger::new("set", "partition", bugs::LOST_WRITES)],
+);

@@ -4,7 +4,7 @@
 //! quorum, the hint also counts as an acknowledgment.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +14,7 @@ use super::version::Versioned;
 use crate::node::Node;
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::{Journal, JournalError};
+use crate::sync::Mutex;
 
 /// A journal record for storing or delivering a hint.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -65,7 +66,7 @@ impl HintStore {
     /// Creates a hint for every peer from each record of `replica`. A crash of any node may have interrupted the replication
     /// of a record, and some replicas might otherwise never receive it.
     pub(super) fn resend_all(&self, peers: &[Arc<str>], replica: &Replica) {
-        let mut pending_hints = self.pending_hints();
+        let mut pending_hints = self.pending_hints.lock();
         for peer in peers {
             for record in replica.records() {
                 insert_hint(&mut pending_hints, peer.clone(), record);
@@ -76,13 +77,13 @@ impl HintStore {
     /// Handles a request on behalf of the unreachable replica `owner`. Returns `None` if the journal append fails.
     pub(super) async fn reply_on_behalf_of(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
         match request {
-            Request::Query(code) => Some(Reply::Held(self.pending_hints().get(&(owner.clone(), code)).cloned())),
+            Request::Query(code) => Some(Reply::Held(self.pending_hints.lock().get(&(owner.clone(), code)).cloned())),
             Request::Store(records) => {
                 for record in &records {
                     self.journal.append(&HintEvent::Kept { owner: owner.clone(), record: record.clone() }).ok()?;
                 }
                 self.fail_stop.unwrap_or_halt(self.journal.sync().await).await;
-                let mut pending_hints = self.pending_hints();
+                let mut pending_hints = self.pending_hints.lock();
                 for record in records {
                     insert_hint(&mut pending_hints, owner.clone(), record);
                 }
@@ -94,7 +95,7 @@ impl HintStore {
 
     /// Returns all pending hints for `owner`.
     pub(super) fn pending_for(&self, owner: &Arc<str>) -> Vec<Record> {
-        let pending_hints = self.pending_hints();
+        let pending_hints = self.pending_hints.lock();
         let owner_hints = pending_hints
             .range((owner.clone(), String::new())..)
             .take_while(|((hint_owner, _), _)| hint_owner == owner);
@@ -104,17 +105,13 @@ impl HintStore {
     /// Removes hints that were delivered to `owner`. The removal does not need to be durable, because losing it only
     /// causes a repeated handoff.
     pub(super) fn mark_delivered(&self, owner: &Arc<str>, records: Vec<Record>) {
-        let mut pending_hints = self.pending_hints();
+        let mut pending_hints = self.pending_hints.lock();
         for record in records {
             remove_hint(&mut pending_hints, owner, &record);
             if let Err(error) = self.journal.append(&HintEvent::HandedOff { owner: owner.clone(), record }) {
                 tracing::warn!("could not record a completed handoff, so the hint will be sent again: {error}");
             }
         }
-    }
-
-    fn pending_hints(&self) -> MutexGuard<'_, HintMap> {
-        self.pending_hints.lock().expect("the mutex is not poisoned")
     }
 }
 

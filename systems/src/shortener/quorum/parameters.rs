@@ -16,7 +16,7 @@ use crate::node::majority;
 use crate::shortener::client::UPSERTS;
 use crate::system::Offer;
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, LossReason, System, baseline_faults_without, claims};
+use crate::system::{Level, LossReason, System, claims};
 
 const R: Parameter = Parameter {
     name: "r",
@@ -206,12 +206,6 @@ impl VariantConfig {
     }
 }
 
-const WITHOUT_SKEW: &[&str] = &baseline_faults_without("skew");
-
-const fn claim(level: Level, under: &'static [&'static str]) -> Claim {
-    Claim { level, under, weakened: false }
-}
-
 const MECHANISM: &str = "Every node stores a versioned replica of every link. A write completes when W replicas have stored \
                          it, and a read returns the highest version among the first R replies.";
 
@@ -260,10 +254,10 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     let loss_reasons = Some(loss_reasons(&config, &region_sizes));
     let is_linearizable = config.has_atomic_reads(&region_sizes) && !config.is_sloppy;
     let claims = match (config.hinted_handoff, needs_clocks) {
-        (_, true) if is_linearizable => const { &[claim(Level::Linearizable, WITHOUT_SKEW)] },
+        (_, true) if is_linearizable => const { &[claims::holds(Level::Linearizable, claims::WITHOUT_SKEW)] },
         (_, false) if is_linearizable => QUORUM.claims,
-        (None, _) => const { &[claim(Level::Eventual, &["none"])] },
-        (Some(_), true) => const { &[claim(Level::Eventual, WITHOUT_SKEW)] },
+        (None, _) => const { &[claims::holds(Level::Eventual, &["none"])] },
+        (Some(_), true) => const { &[claims::holds(Level::Eventual, claims::WITHOUT_SKEW)] },
         (Some(_), false) => claims::EVENTUAL,
     };
     let gives_up = if is_linearizable {

@@ -4,7 +4,7 @@
 //! values. Otherwise a read could return a value that a power loss later erases.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::sometimes;
@@ -16,6 +16,7 @@ use crate::node::disk::{Disk, DiskError};
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
+use crate::sync::Mutex;
 
 /// The invariant monitor's label for the link versions that other nodes rely on a replica to keep.
 pub(super) const LINK_VERSION_LABEL: &str = "version of link";
@@ -144,7 +145,7 @@ impl Replica {
     }
 
     fn lock_links(&self) -> MutexGuard<'_, LinkMap> {
-        self.links.lock().expect("the mutex is not poisoned")
+        self.links.lock()
     }
 }
 

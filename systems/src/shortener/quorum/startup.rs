@@ -13,7 +13,6 @@ use super::replica::{self, Replica};
 use super::variant::VariantConfig;
 use super::version::VersionGenerator;
 use crate::node::fail_stop::FailStop;
-use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 use crate::servers::serve;
 use crate::shortener::api;
@@ -36,7 +35,7 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
         }
 
         let fail_stop = FailStop::new();
-        let state_log = StateLog::new(&node.id, &node.board);
+        let state_log = node.state_log();
         let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?
             .with_state_log(state_log, variant.version_source);
         node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| {

@@ -2,7 +2,7 @@
 
 use super::variant::{CORRECT_CONFIG, start};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, FsyncPolicy, Level, Offer, System};
+use crate::system::{FsyncPolicy, Level, Offer, System, claims};
 
 /// The nemeses that Redis tolerates when it syncs before every reply: the minimum set plus disk faults.
 const TOLERATED_NEMESES: &[&str] = &[
@@ -33,7 +33,7 @@ pub const REDIS: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: Some(FsyncPolicy::Always),
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: TOLERATED_NEMESES, weakened: false }],
+    claims: &[claims::holds(Level::Linearizable, TOLERATED_NEMESES)],
     story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server. Redis executes one command at a \
                     time, which puts all operations in one order. It syncs its append-only file before responding, so \

@@ -8,7 +8,7 @@ use super::REDIS;
 use super::buggy::REDIS_EVERYSEC;
 use crate::redis::AppendFsync;
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, System, baseline_faults_without};
+use crate::system::{Level, System, baseline_faults_without, claims};
 
 pub(crate) const FSYNC: Parameter = AppendFsync::PARAMETER;
 
@@ -43,10 +43,8 @@ pub(crate) const DESIGN: Design = Design {
     derive: &|parameters, _| Ok(Consequences::new(derive(parameters))),
 };
 
-const EVERY_SECOND: System = System {
-    claims: &[Claim { level: Level::Linearizable, under: WITHOUT_POWER_LOSS, weakened: false }],
-    ..REDIS_EVERYSEC
-};
+const EVERY_SECOND: System =
+    System { claims: &[claims::holds(Level::Linearizable, WITHOUT_POWER_LOSS)], ..REDIS_EVERYSEC };
 
 const WITHOUT_SYNC: System = System {
     story: SystemDescription {

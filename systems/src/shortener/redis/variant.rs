@@ -1,7 +1,6 @@
 //! The settings in which the variants of `redis` differ, and the start of a node.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use netsplit_runtime::threshold;
@@ -13,6 +12,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 use crate::shortener::api;
 use crate::shortener::redis_pool::Pool;
+use crate::sync::Mutex;
 
 /// The timeout for a call to Redis. It is shorter than the client's timeout.
 const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -35,7 +35,7 @@ pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         // A variant that retries halves the timeout, so that both attempts fit in the same time.
         let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
-        let state_log = StateLog::new(&node.id, &node.board);
+        let state_log = node.state_log();
         // Deliberate bug in `redis-stale-cache`.
         let cache = (!config.always_read_redis).then(|| Cache { urls: Mutex::default(), state_log });
         let pool = Pool::new(&node, timeout * node.net.timeout_scale());
@@ -53,7 +53,7 @@ pub(super) struct Cache {
 
 impl Cache {
     pub(super) fn get(&self, code: &str) -> Option<String> {
-        let url = self.urls.lock().expect("the mutex is not poisoned").get(code)?.clone();
+        let url = self.urls.lock().get(code)?.clone();
         self.state_log.report_read(code);
         Some(url)
     }
@@ -62,6 +62,6 @@ impl Cache {
         let mut value = StoredValue::new(url);
         value.is_cached = true;
         self.state_log.report_value(code, Some(value));
-        self.urls.lock().expect("the mutex is not poisoned").insert(code.to_owned(), url.to_owned());
+        self.urls.lock().insert(code.to_owned(), url.to_owned());
     }
 }

@@ -54,16 +54,16 @@ mod tests;
 mod transaction;
 mod txn_functions;
 
-use futures::future::try_join3;
+use futures::future::try_join;
 
 use super::api;
 #[doc(hidden)]
 pub use crate::compat::in_shortener_tables::*;
-use crate::net::{http, peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{Claim, Level, Offer, System};
+use crate::system::{Level, Offer, System, claims, fixed_in};
 use replica::Replica;
 
 /// The rules that a buggy variant can disable.
@@ -97,16 +97,12 @@ impl VariantConfig {
     }
 }
 
-/// The nemeses under which an unresponsive node really is down, as Mnesia assumes.
-const CRASH_ONLY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
-
-const MINORITY_WRITE_FAILURE: FailureMode = FailureMode {
-    anomalies: LOST_WRITE_ANOMALIES,
-    steps: &[],
-    remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
-    variant: Some("tables-majority"),
-    cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
-};
+const MINORITY_WRITE_FAILURE: FailureMode = fixed_in(
+    "tables-majority",
+    LOST_WRITE_ANOMALIES,
+    "Reject writes unless a majority of the replicas is active (the `majority` table option).",
+    "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
+);
 
 /// The Mnesia-style system, in which both sides of a partition keep accepting writes.
 pub const TABLES: System = System {
@@ -118,19 +114,18 @@ pub const TABLES: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: CRASH_ONLY_NEMESES, weakened: false }],
+    claims: &[claims::holds(Level::Linearizable, claims::CRASH_ONLY)],
     story: SystemDescription {
         mechanism: "Every node has a replica of all tables. A read locks only the local replica. A write locks every \
                     active replica and is synced to all their disks before it is acknowledged. A node that stops \
                     responding is marked as down (mnesia_down), and the other nodes continue without it.",
         failures: &[
-            FailureMode {
-                anomalies: &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
-                steps: &[],
-                remedy: "Use a majority quorum for reads and writes (Raft).",
-                variant: Some("raft"),
-                cost: "One round trip to a majority per read, and no service on the minority side of a partition.",
-            },
+            fixed_in(
+                "raft",
+                &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
+                "Use a majority quorum for reads and writes (Raft).",
+                "One round trip to a majority per read, and no service on the minority side of a partition.",
+            ),
             FailureMode { anomalies: &["lost-update"], ..MINORITY_WRITE_FAILURE },
             MINORITY_WRITE_FAILURE,
         ],
@@ -148,13 +143,12 @@ pub const TABLES_MAJORITY: System = System {
     story: SystemDescription {
         mechanism: "This system is `tables`, except that a write transaction aborts unless a majority of the replicas \
                     is active. Every node still serves reads from its local replica.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Use a majority quorum for reads too (Raft).",
-            variant: Some("raft"),
-            cost: "One round trip to a majority per read, and no reads on the minority side of a partition.",
-        }],
+        failures: &[fixed_in(
+            "raft",
+            STALE_READ_ANOMALIES,
+            "Use a majority quorum for reads too (Raft).",
+            "One round trip to a majority per read, and no reads on the minority side of a partition.",
+        )],
     },
     start: |node| start(node, VariantConfig { requires_majority: true, ..DEFAULT_CONFIG }),
     ..TABLES
@@ -169,13 +163,8 @@ fn start(node: Node, config: VariantConfig) -> NodeFuture {
         }
         spawn(replica.clone().load());
         let server_replica = replica.clone();
-        let handler = move |sender, request| {
-            let replica = server_replica.clone();
-            async move { replica.handle_request(&sender, request).await }
-        };
-        let peer_server = peers::serve(&node, handler);
-        let http_server = http::serve(&node.net, api::router(replica.clone()));
-        let node_tasks = async { try_join3(peer_server, http_server, replica.run_operator()).await.map(|_| ()) };
-        fail_stop.run_until_disk_failure(node_tasks).await
+        let handler = async move |sender, request| server_replica.handle_request(&sender, request).await;
+        let servers = serve(&node, api::router(replica.clone()), handler);
+        fail_stop.run_until_disk_failure(async { try_join(servers, replica.run_operator()).await.map(|_| ()) }).await
     })
 }

@@ -2,7 +2,7 @@
 //! replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use rand::Rng;
@@ -22,6 +22,7 @@ use crate::node::journal::Journal;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeError, spawn};
+use crate::sync::Mutex;
 
 /// The maximum time that a lock request waits in the queue.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(300);
@@ -113,7 +114,7 @@ impl Replica {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, ReplicaState> {
-        self.state.lock().expect("the mutex is not poisoned")
+        self.state.lock()
     }
 
     /// Returns the active replicas.
@@ -122,9 +123,13 @@ impl Replica {
     }
 
     pub(super) fn status(&self) -> Status {
-        let ReplicaState { phase, active_replicas, master, .. } = &*self.state();
-        let (active_replicas, master) = (active_replicas.clone(), master.clone());
-        Status { incarnation: self.incarnation, phase: *phase, copies: active_replicas, master }
+        let state = self.state();
+        Status {
+            incarnation: self.incarnation,
+            phase: state.phase,
+            copies: state.active_replicas.clone(),
+            master: state.master.clone(),
+        }
     }
 
     pub(super) fn is_running(&self) -> bool {

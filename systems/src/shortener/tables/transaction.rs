@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
 use super::Rule;
@@ -19,6 +18,7 @@ use super::replica::{COMMITS_LABEL, Replica, TRANSACTION_LABEL};
 use super::txn_functions::evaluate;
 use crate::annotations::failures::FailureReason;
 use crate::node::spawn;
+use crate::servers::run_to_completion;
 use crate::shortener::Unavailable;
 use crate::shortener::commands::CommandExecutor;
 use crate::shortener::state_machine::{Command, Outcome};
@@ -275,13 +275,9 @@ impl CommandExecutor for Replica {
     /// Runs the command in a separate task, so that it finishes even if the client disconnects. A coordinator that
     /// stopped halfway would keep its locks.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
-        let (sender, receiver) = oneshot::channel();
         let coordinator = self.clone();
-        spawn(async move {
-            // The client may have disconnected.
-            let _send_result = sender.send(coordinator.run_command(&command).await);
-        });
-        receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
+        let result = run_to_completion(async move { coordinator.run_command(&command).await }).await;
+        result.unwrap_or_else(|| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
     }
 
     /// Reads the redirect count without a lock, like `mnesia:dirty_read/1`.

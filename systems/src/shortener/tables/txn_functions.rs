@@ -13,37 +13,13 @@ use crate::shortener::{FencedWriteResult, LockResult, MicroOperation, Transactio
 pub(super) async fn evaluate(command: &Command, txn_context: &mut TxnContext) -> Result<Outcome, TxnAbort> {
     Ok(match command {
         Command::Follow { code } | Command::Look { code } => Outcome::Target(txn_context.read(code).await?.url),
-        Command::Create { code, url } => {
+        Command::Create { code, url }
+        | Command::Claim { alias: code, url }
+        | Command::Retarget { code, url }
+        | Command::CompareAndSet { code, new: url, .. } => {
             let link = txn_context.read_for_update(code).await?;
-            Outcome::Written(match &link.url {
-                Some(current_url) if current_url != url => WriteResult::Refused(link.url),
-                Some(_) => WriteResult::Done,
-                None => set_target(txn_context, code, link, url),
-            })
-        }
-        Command::Claim { alias, url } => {
-            let link = txn_context.read_for_update(alias).await?;
-            Outcome::Written(match &link.url {
-                Some(_) => WriteResult::Refused(link.url),
-                None => set_target(txn_context, alias, link, url),
-            })
-        }
-        Command::Retarget { code, url } => {
-            let link = txn_context.read_for_update(code).await?;
-            Outcome::Written(if link.url.is_some() {
-                set_target(txn_context, code, link, url)
-            } else {
-                WriteResult::Absent
-            })
-        }
-        Command::CompareAndSet { code, old: expected_url, new: new_url } => {
-            let link = txn_context.read_for_update(code).await?;
-            let is_expected = link.url.as_ref() == Some(expected_url);
-            Outcome::Written(if is_expected {
-                set_target(txn_context, code, link, new_url)
-            } else {
-                WriteResult::Refused(link.url)
-            })
+            let result = command.result_without_change(link.url.clone());
+            Outcome::Written(result.unwrap_or_else(|| set_target(txn_context, code, link, url)))
         }
         Command::Delete { code } => {
             let link = txn_context.read_for_update(code).await?;

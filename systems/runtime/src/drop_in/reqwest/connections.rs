@@ -1,7 +1,6 @@
 //! Sends one request, on an idle connection or on a new connection.
 
 use std::io;
-use std::sync::{Mutex, MutexGuard};
 
 use http_body_util::Full;
 use hyper::body::Incoming;
@@ -17,6 +16,7 @@ use crate::drop_in::tokio::tcp::open_stream;
 use crate::net::Net;
 use crate::net::http::{Connection, handshake};
 use crate::node::HTTP_PORT;
+use crate::sync::Mutex;
 
 /// The connections of a client. A connection becomes idle when its last response body has arrived.
 #[derive(Debug, Default)]
@@ -118,7 +118,7 @@ impl Connections {
         let has_expired = |kept: &KeptConnection| {
             kept.route == *route && settings.pool_idle_timeout.is_some_and(|limit| kept.last_used_at.elapsed() > limit)
         };
-        let mut connections = self.lock();
+        let mut connections = self.0.lock();
         connections.retain(|kept| !kept.connection.sender.is_closed() && !has_expired(kept));
 
         let index = connections.iter().rposition(|kept| kept.route == *route && kept.connection.sender.is_ready())?;
@@ -126,13 +126,9 @@ impl Connections {
     }
 
     fn keep(&self, route: Route, connection: Connection, settings: &ClientBuilder) {
-        let mut connections = self.lock();
+        let mut connections = self.0.lock();
         if connections.iter().filter(|kept| kept.route == route).count() < settings.pool_max_idle_per_host {
             connections.push(KeptConnection { route, connection, last_used_at: Instant::now() });
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<KeptConnection>> {
-        self.0.lock().expect("the mutex is not poisoned")
     }
 }

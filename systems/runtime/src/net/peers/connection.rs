@@ -1,8 +1,8 @@
 //! A single connection between two peers. It matches replies to requests, and reads the frames that arrive intact.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use bytes::{Buf, BytesMut};
 use tokio::io::{AsyncReadExt, ReadHalf};
@@ -15,6 +15,7 @@ use crate::causes::{Parents, StreamCauses};
 use crate::net::Stream;
 use crate::net::frame::{DecodeResult, decode_first};
 use crate::node::spawn;
+use crate::sync::Mutex;
 
 /// The queue of frames to be sent, each with the parents of its sender.
 pub(super) type Outbox = mpsc::UnboundedSender<(Frame, Parents)>;
@@ -55,8 +56,7 @@ impl Connection {
         Parents::default().in_scope(|| connection.send(hello_frame));
         spawn(async move {
             while let Some((Frame::Reply(request_id, reply), arrival)) = reader.next_frame().await {
-                let reply_sender =
-                    pending_requests.reply_senders.lock().expect("the mutex is not poisoned").remove(&request_id);
+                let reply_sender = pending_requests.reply_senders.lock().remove(&request_id);
                 if let Some(reply_sender) = reply_sender {
                     // The requester may have timed out, so a send error is ignored.
                     let _send_result = reply_sender.sender.send((reply, arrival));
@@ -64,7 +64,7 @@ impl Connection {
             }
             // No more replies can arrive. Dropping the reply senders fails all pending requests immediately.
             pending_requests.is_closed.store(true, Ordering::Relaxed);
-            pending_requests.reply_senders.lock().expect("the mutex is not poisoned").clear();
+            pending_requests.reply_senders.lock().clear();
         });
         connection
     }
@@ -77,7 +77,7 @@ impl Connection {
         let request_id = self.pending_requests.last_request_id.fetch_add(1, Ordering::Relaxed) + 1;
         let (sender, reply_receiver) = oneshot::channel();
         let reply_sender = ReplySender { sender, deadline };
-        self.pending_requests.reply_senders.lock().expect("the mutex is not poisoned").insert(request_id, reply_sender);
+        self.pending_requests.reply_senders.lock().insert(request_id, reply_sender);
         self.send(Frame::Ask(request_id, request));
 
         let (reply, arrival) = reply_receiver.await.ok()?;
@@ -97,7 +97,7 @@ impl Connection {
 
     /// Returns `true` if a request has had no reply by its deadline.
     pub(super) fn has_overdue_request(&self) -> bool {
-        let reply_senders = self.pending_requests.reply_senders.lock().expect("the mutex is not poisoned");
+        let reply_senders = self.pending_requests.reply_senders.lock();
         reply_senders.values().map(|sender| sender.deadline).min().is_some_and(|deadline| deadline <= Instant::now())
     }
 

@@ -12,7 +12,7 @@ mod writer;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -30,6 +30,7 @@ use crate::net::call::CallError;
 use crate::net::debug_log::log_step;
 use crate::net::{Net, Stream, message_log};
 use crate::node::{Node, NodeError, PEER_PORT, spawn};
+use crate::sync::Mutex;
 use connection::{Connection, split_stream};
 
 /// A value that can be sent as a request or a reply.
@@ -184,7 +185,7 @@ impl Links {
     }
 
     async fn get_or_connect(&self, peer: &Arc<str>, timeout: Duration) -> Result<Connection, CallError> {
-        let link = self.by_peer.lock().expect("the mutex is not poisoned").entry(peer.clone()).or_default().clone();
+        let link = self.by_peer.lock().entry(peer.clone()).or_default().clone();
         let mut link = link.lock().await;
 
         // Legacy plans were recorded with links that ignore the requests of callers who have given up.
@@ -200,7 +201,7 @@ impl Links {
     }
 
     async fn discard_connection(&self, peer: &Arc<str>, failed_connection: &Connection) {
-        let link = self.by_peer.lock().expect("the mutex is not poisoned").get(peer).cloned();
+        let link = self.by_peer.lock().get(peer).cloned();
         if let Some(link) = link {
             let mut link = link.lock().await;
             if link.as_ref().is_some_and(|current| current.ptr_eq(failed_connection)) {

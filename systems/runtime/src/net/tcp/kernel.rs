@@ -3,7 +3,7 @@
 use std::fmt;
 use std::future::{Future, pending};
 use std::io::ErrorKind;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
@@ -18,6 +18,7 @@ use super::table::{ConnectionId, Table};
 use super::wire::Wire;
 use crate::net::conditions::LinkConditions;
 use crate::node::PEER_PORT;
+use crate::sync::Mutex;
 
 /// The kernel of a simulated host, which outlives the host's process. Clones refer to the same kernel.
 #[derive(Clone)]
@@ -84,7 +85,7 @@ impl Kernel {
 
     /// Locks the state for a call that sends nothing.
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.state.lock().expect("the mutex is not poisoned")
+        self.0.state.lock()
     }
 
     /// Changes the table, and leaves the sending to the timer task. This also works between two steps, where turmoil cannot

@@ -1,18 +1,12 @@
 //! The contents of a simulated file, and the part of them that would survive a power loss.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use super::write_log::{PendingWrite, WriteLog};
+use crate::sync::Mutex;
 
 /// A file, which exists as long as it has a name or is open.
-#[derive(Clone, Debug, Default)]
-pub(super) struct SharedFile(Arc<Mutex<File>>);
-
-impl SharedFile {
-    pub(super) fn lock(&self) -> MutexGuard<'_, File> {
-        self.0.lock().expect("the mutex is not poisoned")
-    }
-}
+pub(super) type SharedFile = Arc<Mutex<File>>;
 
 #[derive(Debug, Default)]
 pub(super) struct File {

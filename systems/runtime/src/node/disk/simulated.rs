@@ -1,7 +1,7 @@
 //! A simulated disk that tracks which changes would survive a power loss.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -15,6 +15,7 @@ use super::write_log::WriteLog;
 use super::{Disk, DiskError, StorageBackend};
 use crate::annotations::storage::DiskWrite;
 use crate::causes::Parents;
+use crate::sync::Mutex;
 
 /// The faults that are active on a disk. Any combination is allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -173,7 +174,7 @@ impl SimulatedDisk {
     }
 
     pub(super) fn lock_state(&self) -> MutexGuard<'_, DiskState> {
-        self.0.lock().expect("the mutex is not poisoned")
+        self.0.lock()
     }
 }
 

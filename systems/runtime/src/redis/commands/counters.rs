@@ -5,26 +5,18 @@ use bytes::Bytes;
 use crate::redis::keyspace::{Keyspace, Text, Value};
 use crate::redis::reply::{CommandError, CommandResult, Reply, require_integer};
 
-pub(super) fn incr(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    increment(keyspace, &args[0], 1)
-}
-
-pub(super) fn decr(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    increment(keyspace, &args[0], -1)
-}
-
 pub(super) fn incrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     increment(keyspace, &args[0], require_integer(&args[1])?)
 }
 
 pub(super) fn decrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let delta = require_integer(&args[1])?;
-    increment(keyspace, &args[0], delta.checked_neg().ok_or(CommandError::DECREMENT_OVERFLOW)?)
+    increment(keyspace, &args[0], delta.checked_neg().ok_or(CommandError::new("ERR decrement would overflow"))?)
 }
 
 /// Adds `delta` to the integer at `key`. This avoids `edit`, because a failed increment of a missing key must not
 /// create an empty string.
-fn increment(keyspace: &mut Keyspace, key: &Bytes, delta: i64) -> CommandResult {
+pub(super) fn increment(keyspace: &mut Keyspace, key: &Bytes, delta: i64) -> CommandResult {
     let old_value = match keyspace.read::<Text>(key)? {
         Some(text) => require_integer(text)?,
         None => 0,

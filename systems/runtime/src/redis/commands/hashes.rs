@@ -81,7 +81,7 @@ pub(super) fn hincrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult 
     let delta = require_integer(&args[2])?;
     keyspace.edit(&args[0], |hash: &mut Hash| {
         let old_value = match hash.get(&args[1]) {
-            Some(value) => parse_integer(value).ok_or(CommandError::HASH_NOT_AN_INTEGER)?,
+            Some(value) => parse_integer(value).ok_or(CommandError::new("ERR hash value is not an integer"))?,
             None => 0,
         };
         let new_value = old_value.checked_add(delta).ok_or(CommandError::OVERFLOW)?;

@@ -26,7 +26,7 @@ pub(super) fn keys(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
 /// Renames a key. Renaming a key to itself does not count as a modification.
 pub(super) fn rename(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     if !keyspace.contains(&args[0]) {
-        return Err(CommandError::NO_SUCH_KEY);
+        return Err(CommandError::new("ERR no such key"));
     }
     if args[0] != args[1] {
         keyspace.rename(&args[0], &args[1]);

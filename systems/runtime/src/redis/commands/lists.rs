@@ -5,15 +5,7 @@ use bytes::Bytes;
 use crate::redis::keyspace::{Keyspace, List};
 use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer, require_integer};
 
-pub(super) fn lpush(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    push(keyspace, args, List::push_front)
-}
-
-pub(super) fn rpush(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    push(keyspace, args, List::push_back)
-}
-
-fn push(keyspace: &mut Keyspace, args: &[Bytes], push: fn(&mut List, Bytes)) -> CommandResult {
+pub(super) fn push(keyspace: &mut Keyspace, args: &[Bytes], push: fn(&mut List, Bytes)) -> CommandResult {
     keyspace.edit(&args[0], |list: &mut List| {
         for member in &args[1..] {
             push(list, member.clone());
@@ -22,23 +14,15 @@ fn push(keyspace: &mut Keyspace, args: &[Bytes], push: fn(&mut List, Bytes)) -> 
     })
 }
 
-pub(super) fn lpop(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    pop(keyspace, args, "lpop", List::pop_front)
-}
-
-pub(super) fn rpop(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    pop(keyspace, args, "rpop", List::pop_back)
-}
-
 type PopFn = fn(&mut List) -> Option<Bytes>;
 
 /// Implements `LPOP` and `RPOP`. With a count argument, the reply is an array, or the null array if the key is missing.
-fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: PopFn) -> CommandResult {
+pub(super) fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: PopFn) -> CommandResult {
     let count = match args {
         [_] => None,
         [_, count] => {
             let count = parse_integer(count).and_then(|count| usize::try_from(count).ok());
-            Some(count.ok_or(CommandError::NOT_POSITIVE)?)
+            Some(count.ok_or(CommandError::new("ERR value is out of range, must be positive"))?)
         }
         _ => return Err(CommandError::wrong_arity(command_name)),
     };

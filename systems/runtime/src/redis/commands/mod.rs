@@ -15,7 +15,7 @@ mod strings;
 
 use bytes::Bytes;
 
-use super::keyspace::Keyspace;
+use super::keyspace::{Keyspace, List};
 use super::reply::CommandResult;
 use expiry::TimeFormat::{Ex, ExAt, Px, PxAt};
 pub(super) use string_options::sets_deadline;
@@ -46,7 +46,7 @@ const fn data_command(name: &'static str, min_args: usize, max_args: usize, hand
 const COMMANDS: &[Command] = &[
     data_command("append", 2, 2, strings::append),
     data_command("dbsize", 0, 0, keys::dbsize),
-    data_command("decr", 1, 1, counters::decr),
+    data_command("decr", 1, 1, |keyspace, args| counters::increment(keyspace, &args[0], -1)),
     data_command("decrby", 2, 2, counters::decrby),
     data_command("del", 1, UNBOUNDED, keys::del),
     data_command("exists", 1, UNBOUNDED, keys::exists),
@@ -71,12 +71,12 @@ const COMMANDS: &[Command] = &[
     data_command("hset", 3, UNBOUNDED, hashes::hset),
     data_command("hsetnx", 3, 3, hashes::hsetnx),
     data_command("hvals", 1, 1, hashes::hvals),
-    data_command("incr", 1, 1, counters::incr),
+    data_command("incr", 1, 1, |keyspace, args| counters::increment(keyspace, &args[0], 1)),
     data_command("incrby", 2, 2, counters::incrby),
     data_command("keys", 1, 1, keys::keys),
     data_command("llen", 1, 1, lists::llen),
-    data_command("lpop", 1, UNBOUNDED, lists::lpop),
-    data_command("lpush", 2, UNBOUNDED, lists::lpush),
+    data_command("lpop", 1, UNBOUNDED, |keyspace, args| lists::pop(keyspace, args, "lpop", List::pop_front)),
+    data_command("lpush", 2, UNBOUNDED, |keyspace, args| lists::push(keyspace, args, List::push_front)),
     data_command("lrange", 3, 3, lists::lrange),
     data_command("mget", 1, UNBOUNDED, strings::mget),
     data_command("mset", 2, UNBOUNDED, strings::mset),
@@ -88,8 +88,8 @@ const COMMANDS: &[Command] = &[
     data_command("psetex", 3, 3, |keyspace, args| strings::setex(keyspace, args, Px, "psetex")),
     data_command("pttl", 1, 1, |keyspace, args| expiry::ttl(keyspace, args, Px)),
     data_command("rename", 2, 2, keys::rename),
-    data_command("rpop", 1, UNBOUNDED, lists::rpop),
-    data_command("rpush", 2, UNBOUNDED, lists::rpush),
+    data_command("rpop", 1, UNBOUNDED, |keyspace, args| lists::pop(keyspace, args, "rpop", List::pop_back)),
+    data_command("rpush", 2, UNBOUNDED, |keyspace, args| lists::push(keyspace, args, List::push_back)),
     data_command("sadd", 2, UNBOUNDED, sets::sadd),
     data_command("scard", 1, 1, sets::scard),
     data_command("set", 2, UNBOUNDED, strings::set),

@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use ::tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
@@ -11,6 +11,7 @@ use ::tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 use super::storage::Storage;
 use super::{Metadata, OpenOptions, job};
 use crate::node::disk::file_system::{FileSystem, Inode, PolledCrashPoint};
+use crate::sync::Mutex;
 
 /// An open file or directory.
 #[derive(Debug)]
@@ -48,7 +49,7 @@ impl File {
     }
 
     pub(super) fn into_log(self) -> File {
-        self.lock_cursor().log_read_offset = Some(0);
+        self.cursor.lock().log_read_offset = Some(0);
         self
     }
 
@@ -85,7 +86,7 @@ impl File {
     /// Truncates the file to `size_bytes`, or extends it with zeros. The cursor does not move.
     pub async fn set_len(&self, size_bytes: u64) -> io::Result<()> {
         let size_bytes = usize::try_from(size_bytes).map_err(io::Error::other)?;
-        if self.lock_cursor().log_read_offset.is_some() || self.storage.as_real().is_some() {
+        if self.cursor.lock().log_read_offset.is_some() || self.storage.as_real().is_some() {
             return self.storage.truncate_durably(size_bytes);
         }
         if !self.options.is_writable() {
@@ -132,7 +133,7 @@ impl File {
     }
 
     fn write_at_cursor(&self, bytes: &[u8]) -> io::Result<()> {
-        let mut cursor = self.lock_cursor();
+        let mut cursor = self.cursor.lock();
         if cursor.log_read_offset.is_some() || self.storage.as_real().is_some() {
             self.storage.append(bytes)?;
             cursor.offset = self.storage.inode().map_or(cursor.offset + bytes.len(), Inode::size_bytes);
@@ -151,10 +152,6 @@ impl File {
         cursor.offset = offset + bytes.len();
         Ok(())
     }
-
-    fn lock_cursor(&self) -> MutexGuard<'_, Cursor> {
-        self.cursor.lock().expect("the mutex is not poisoned")
-    }
 }
 
 impl AsyncRead for File {
@@ -163,7 +160,7 @@ impl AsyncRead for File {
             return Poll::Ready(file.read(buffer.initialize_unfilled()).map(|count| buffer.advance(count)));
         }
 
-        let mut cursor = self.lock_cursor();
+        let mut cursor = self.cursor.lock();
         if !self.options.read && cursor.log_read_offset.is_none() {
             return Poll::Ready(Err(io::Error::other("the file is not open for reading")));
         }
@@ -184,7 +181,7 @@ impl AsyncRead for File {
 impl AsyncWrite for File {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
         if let Some(file_system) = &self.crash_points {
-            ready!(self.pending_write.lock().expect("the mutex is not poisoned").poll(file_system, cx));
+            ready!(self.pending_write.lock().poll(file_system, cx));
         }
         Poll::Ready(self.write_at_cursor(buffer).map(|()| buffer.len()))
     }
@@ -204,7 +201,7 @@ impl AsyncSeek for File {
             return file.seek(position).map(drop);
         }
 
-        let mut cursor = self.lock_cursor();
+        let mut cursor = self.cursor.lock();
         let offset = match position {
             SeekFrom::Start(offset) => Some(offset),
             SeekFrom::End(distance) => self.storage.metadata()?.len().checked_add_signed(distance),
@@ -219,7 +216,7 @@ impl AsyncSeek for File {
     fn poll_complete(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<u64>> {
         Poll::Ready(match self.storage.as_real() {
             Some(mut file) => file.stream_position(),
-            None => Ok(self.lock_cursor().offset as u64),
+            None => Ok(self.cursor.lock().offset as u64),
         })
     }
 }

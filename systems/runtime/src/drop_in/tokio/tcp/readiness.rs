@@ -2,12 +2,13 @@
 
 use std::io::{self, ErrorKind};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker, ready};
 
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::net::Stream;
+use crate::sync::Mutex;
 
 /// The tasks that wait for one direction of a stream. The stream itself remembers only one waker.
 #[derive(Debug, Default)]
@@ -22,23 +23,19 @@ struct WaitState {
 
 impl Wake for Waiters {
     fn wake(self: Arc<Self>) {
-        let state = std::mem::take(&mut *self.lock());
+        let state = std::mem::take(&mut *self.0.lock());
         state.wakers.into_iter().for_each(Waker::wake);
     }
 }
 
 impl Waiters {
-    fn lock(&self) -> MutexGuard<'_, WaitState> {
-        self.0.lock().expect("the mutex is not poisoned")
-    }
-
     /// Polls the stream on behalf of all waiters, and adds the current task to them if the call cannot proceed.
     fn poll<T>(self: &Arc<Self>, cx: &Context<'_>, call: impl FnOnce(&mut Context<'_>) -> Poll<T>) -> Poll<T> {
-        self.lock().is_blocked = true;
+        self.0.lock().is_blocked = true;
         let result = call(&mut Context::from_waker(&self.clone().into()));
 
         if result.is_ready() {
-            self.lock().is_blocked = false;
+            self.0.lock().is_blocked = false;
         } else if self.poll_unblocked(cx).is_ready() {
             cx.waker().wake_by_ref();
         }
@@ -46,7 +43,7 @@ impl Waiters {
     }
 
     fn poll_unblocked(&self, cx: &Context<'_>) -> Poll<()> {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         if !state.is_blocked {
             return Poll::Ready(());
         }

@@ -4,8 +4,8 @@ use std::future::poll_fn;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
+use std::sync::MutexGuard;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Mutex, MutexGuard};
 use std::task::{Context, Poll};
 
 use ::tokio::io::{Interest, ReadBuf, Ready};
@@ -16,6 +16,7 @@ use super::readiness::PeekableStream;
 use crate::drop_in::current_net;
 use crate::drop_in::tokio::net::{ToSocketAddrs, parse_host_and_port};
 use crate::net::{Net, Stream};
+use crate::sync::Mutex;
 
 /// The default time to live on Linux.
 const DEFAULT_TTL: u32 = 64;
@@ -51,7 +52,7 @@ impl TcpStream {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, PeekableStream> {
-        self.stream.lock().expect("the mutex is not poisoned")
+        self.stream.lock()
     }
 
     /// Opens a connection to the first address that accepts it.

@@ -4,7 +4,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::sync::{Mutex, MutexGuard, Once};
+use std::sync::{MutexGuard, Once};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use super::options::Options;
 use crate::drop_in::tokio::net::resolve;
 use crate::net::Net;
 use crate::net::datagram::{DatagramSocket, Exchange, host_name};
+use crate::sync::Mutex;
 
 /// The largest payload of a UDP datagram over IPv4.
 const MAX_PAYLOAD_BYTES: usize = 65_507;
@@ -48,15 +49,15 @@ impl SimulatedSocket {
     }
 
     pub(super) fn options(&self) -> MutexGuard<'_, Options> {
-        self.options.lock().expect("the mutex is not poisoned")
+        self.options.lock()
     }
 
     pub(super) fn connect(&self, address: SocketAddr) {
-        *self.peer_address.lock().expect("the mutex is not poisoned") = Some(address);
+        *self.peer_address.lock() = Some(address);
     }
 
     pub(super) fn peer_address(&self) -> Option<SocketAddr> {
-        *self.peer_address.lock().expect("the mutex is not poisoned")
+        *self.peer_address.lock()
     }
 
     /// Logs that the network lacks broadcast and multicast, once for each socket.
@@ -80,7 +81,7 @@ impl SimulatedSocket {
     }
 
     pub(super) async fn readable(&self) -> io::Result<()> {
-        if self.lock_peeked().is_some() {
+        if self.peeked.lock().is_some() {
             return Ok(());
         }
         self.socket.readable().await
@@ -115,13 +116,13 @@ impl SimulatedSocket {
         let length = bytes.len().min(buffer.len());
         buffer[..length].copy_from_slice(&bytes[..length]);
 
-        *self.lock_peeked() = Some((sender, bytes));
+        *self.peeked.lock() = Some((sender, bytes));
         Ok((length, sender))
     }
 
     /// Removes the next datagram from an accepted sender, or fails with `WouldBlock`.
     fn take_datagram(&self) -> io::Result<Datagram> {
-        if let Some(datagram) = self.lock_peeked().take() {
+        if let Some(datagram) = self.peeked.lock().take() {
             return Ok(datagram);
         }
         while let Some((sender, bytes)) = self.socket.try_receive() {
@@ -130,9 +131,5 @@ impl SimulatedSocket {
             }
         }
         Err(io::ErrorKind::WouldBlock.into())
-    }
-
-    fn lock_peeked(&self) -> MutexGuard<'_, Option<Datagram>> {
-        self.peeked.lock().expect("the mutex is not poisoned")
     }
 }
