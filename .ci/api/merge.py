@@ -3,7 +3,7 @@
 cargo-semver-checks reads one crate at a time, so it cannot follow a re-export to another crate. In the merged crate, each
 public crate is a module, and the items of an internal crate are reachable only through the re-exports.
 
-Usage: merge.py released|current DIRECTORY PUBLIC_CRATE...
+Usage: merge.py released|current DIRECTORY
 """
 
 import json
@@ -13,6 +13,17 @@ from pathlib import Path
 from typing import Any
 
 Json = Any
+
+PUBLIC_CRATES = [
+    "netsplit",
+    "netsplit_checker",
+    "netsplit_nemesis",
+    "netsplit_processes",
+    "netsplit_runtime",
+    "netsplit_systems",
+    "netsplit_testing",
+    "netsplit_workloads",
+]
 
 # An ID is a number under one of these keys, or an element of a list under one of them.
 ID_KEYS = {"id", "items", "impls", "fields", "variants", "tuple", "implementations"}
@@ -28,12 +39,7 @@ def renumber(value: Json, new_id: Callable[[int], int], is_id: bool = False) -> 
     return new_id(value) if is_id and isinstance(value, int) else value
 
 
-def is_old_name(item: Json) -> bool:
-    """Returns whether a hidden item keeps an old path working. Other hidden items are internal."""
-    return "use" in item["inner"] or item["span"] is not None and item["span"]["filename"].endswith("compat.rs")
-
-
-def merge(crates: dict[str, Json], public_crates: list[str], is_released: bool) -> Json:
+def merge(crates: dict[str, Json], is_released: bool) -> Json:
     """Returns one crate with the items of all `crates`."""
     ids: dict[tuple[str, ...], int] = {}
     index: dict[int, Json] = {}
@@ -54,7 +60,7 @@ def merge(crates: dict[str, Json], public_crates: list[str], is_released: bool) 
         for old_item in crate["index"].values():
             item = renumber(old_item, new_id) | {"links": {}, "docs": None}
             # A released item may be hidden later, so only the release decides which items are internal.
-            if HIDDEN in item["attrs"] and (not is_released or is_old_name(item)):
+            if HIDDEN in item["attrs"] and not is_released:
                 item["attrs"].remove(HIDDEN)
             if item["crate_id"] == 0:
                 index[item["id"]] = item
@@ -64,7 +70,8 @@ def merge(crates: dict[str, Json], public_crates: list[str], is_released: bool) 
         roots[name] = new_id(crate["root"])
         index[roots[name]]["inner"]["module"]["is_crate"] = False
 
-    module = {"is_crate": True, "is_stripped": False, "items": [roots[name] for name in public_crates]}
+    public_roots = [root for name, root in roots.items() if name in PUBLIC_CRATES]
+    module = {"is_crate": True, "is_stripped": False, "items": public_roots}
     index[0] = index[roots["netsplit"]] | {"id": 0, "name": "workspace", "inner": {"module": module}}
     paths[0] = {"crate_id": 0, "path": ["workspace"], "kind": "module"}
     other_crates = {1: next(iter(crates["netsplit"]["external_crates"].values()))}
@@ -72,9 +79,9 @@ def merge(crates: dict[str, Json], public_crates: list[str], is_released: bool) 
 
 
 def main() -> None:
-    version, directory, *public_crates = sys.argv[1:]
+    version, directory = sys.argv[1:]
     crates = {path.stem: json.loads(path.read_text()) for path in sorted(Path(directory).glob("*.json"))}
-    json.dump(merge(crates, public_crates, is_released=version == "released"), sys.stdout)
+    json.dump(merge(crates, is_released=version == "released"), sys.stdout)
 
 
 if __name__ == "__main__":

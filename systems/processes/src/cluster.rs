@@ -109,9 +109,9 @@ impl Cluster {
         timers_set(&Cluster) -> BTreeMap<Duration, u64> = BTreeMap::new();
         files_read(&Cluster) -> Vec<PathBuf> = Vec::new();
         /// The timeouts are then unknown, so this returns the default.
-        timeouts(&Cluster, end: End) -> Timeouts = Timeouts::default();
+        timeouts(&Self, end: End) -> Timeouts = Timeouts::default();
         /// Power loss is then not supported, so this returns `false`.
-        is_off(&Cluster, node: NodeId) -> bool = false;
+        is_off(&Self, node: NodeId) -> bool = false;
     }
 
     /// See [`Engine::expire`]. In real time, this resets the connection.

@@ -77,12 +77,12 @@ pub(super) fn read_results(path: &Path, capsule: &Capsule) -> Option<Results> {
 /// capsule, it comes from the files in the same directory.
 pub fn recorded_signature(path: &Path, capsule: &Capsule) -> Option<Signature> {
     #[derive(serde::Deserialize)]
-    struct Finding {
+    struct FindingFile {
         signature: Signature,
     }
     let from_run_dir = || {
         let signatures = Signature::from_results(&capsule.plan, &read_results(path, capsule)?);
-        let finding: Option<Finding> = untrusted::read_json(&path.with_file_name("finding.json")).ok();
+        let finding: Option<FindingFile> = untrusted::read_json(&path.with_file_name("finding.json")).ok();
         let signature = finding.map(|finding| finding.signature).filter(|signature| signatures.contains(signature));
         signature.or(signatures.into_iter().next())
     };
