@@ -7,7 +7,7 @@ use netsplit_runtime::node::Node;
 use netsplit_runtime::system::parameters::{self, Consequences, Domain, Parameters, Value};
 use netsplit_runtime::system::{Claim, LossReason, System};
 
-use crate::deployment::Settings;
+use crate::deployment::NodeSettings;
 use crate::variant::parse_value;
 
 /// The names that netsplit itself uses, in a system's name or in a study.
@@ -78,7 +78,7 @@ impl Design {
             derive: Box::leak(Box::new(derive)),
         };
 
-        let defaults = Values { parameters: Parameters::DEFAULTS, node_count: Settings::RUST_NODES.default_nodes };
+        let defaults = Values { parameters: Parameters::DEFAULTS, node_count: NodeSettings::RUST_NODES.default_nodes };
         (Box::leak(Box::new(design.derive(defaults).system)), Box::leak(Box::new(entry)))
     }
 

@@ -11,7 +11,7 @@ use crate::variant::parse_value;
 
 /// The settings of a variant.
 #[non_exhaustive]
-pub struct Settings {
+pub struct VariantSettings {
     /// The design, also if the variant is a preset.
     pub design: &'static Design,
     /// The values, without those whose default is only a description.
@@ -31,9 +31,9 @@ pub struct Setting {
     pub is_given: bool,
 }
 
-impl Settings {
+impl VariantSettings {
     /// Returns the settings of the variant `name` in a cluster of `node_count` nodes, or `None` if it has no design.
-    pub fn new(registry: &Registry, name: &str, node_count: usize) -> Option<Settings> {
+    pub fn new(registry: &Registry, name: &str, node_count: usize) -> Option<VariantSettings> {
         let base = SystemName::parse(name).base;
         let name = registry.preset(base).map_or(name.to_owned(), |preset| name.replacen(base, &preset, 1));
         let design = registry.design(SystemName::parse(&name).base)?;
@@ -51,7 +51,7 @@ impl Settings {
             };
             values.push(Setting { parameter, value, is_given: given.get(parameter).is_some() });
         }
-        Some(Settings { design, values, given })
+        Some(VariantSettings { design, values, given })
     }
 
     /// Returns the name of the variant that differs only in the value of `parameter`.

@@ -14,7 +14,7 @@ use netsplit_runtime::system::parameters::{
 use netsplit_runtime::system::{LossReason, System};
 
 use crate::config::MAX_NODES;
-use crate::deployment::{Settings, Timing};
+use crate::deployment::{NodeSettings, Timing};
 use crate::hooks::Hooks;
 use crate::suggestions::unknown_name_message;
 use crate::system_name::{PARAMETER_SEPARATOR, SystemName};
@@ -189,7 +189,7 @@ impl Variant {
         if let Some((design, node_count)) = design.zip(node_count) {
             design.parameters.iter().try_for_each(|parameter| check_replicas(parameter, parameters, node_count))?;
         }
-        let node_count = node_count.unwrap_or(Settings::RUST_NODES.default_nodes);
+        let node_count = node_count.unwrap_or(NodeSettings::RUST_NODES.default_nodes);
         let Consequences { system, convergence_time, election_time, loss_reasons } = match design {
             Some(design) => (design.derive)(parameters, node_count)?,
             None if Catalog::linked().systems.iter().any(|system| std::ptr::eq(system, base)) => {
@@ -274,7 +274,7 @@ fn sets_only_sizes(system: &System, parameters: Parameters) -> bool {
 /// Returns `base` in a cluster of another size, for which `derived` follows from the design. Claims that do not come from
 /// the design stay as they are.
 fn resized(base: &System, design: &Design, derived: &System) -> System {
-    let defaults = (design.derive)(Parameters::DEFAULTS, Settings::RUST_NODES.default_nodes);
+    let defaults = (design.derive)(Parameters::DEFAULTS, NodeSettings::RUST_NODES.default_nodes);
     let has_derived_claims = defaults.is_ok_and(|defaults| defaults.system.claims == base.claims);
     System { claims: if has_derived_claims { derived.claims } else { base.claims }, ..*base }
 }

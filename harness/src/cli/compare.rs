@@ -15,7 +15,7 @@ use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 use netsplit_compare::experiment::example::dir_name;
 use netsplit_compare::experiment::{Experiment, MeasureError};
-use netsplit_compare::inputs::{NamedSituation, Regions, Settings};
+use netsplit_compare::inputs::{ComparisonSettings, NamedSituation, Regions};
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly};
 use netsplit_compare::study::{
     self, Baseline, Change, Changes, Decision, Direction, Investigation, MAX_SEEDS, METRICS_FILE, Status, Study,
@@ -113,7 +113,7 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn settings(&self, study: &Study, columns: &[Column], registry: &Registry) -> Result<Settings> {
+    fn settings(&self, study: &Study, columns: &[Column], registry: &Registry) -> Result<ComparisonSettings> {
         let canonical_name = |name: &String| {
             let nemeses = registry.parse_nemesis_list(name)?;
             Ok(nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+"))
@@ -129,7 +129,7 @@ impl Arguments {
 
         let has_real_programs = columns.iter().any(|column| column.system.registry.cluster().is_some());
         let default_duration =
-            if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { Settings::DEFAULT_DURATION };
+            if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { ComparisonSettings::DEFAULT_DURATION };
 
         let (latency, regions) = match (study.regions.clone(), self.latency) {
             (Some(regions), _) => (regions.equivalent_latency(), Some(regions)),
@@ -137,8 +137,12 @@ impl Arguments {
             (None, Latency::Coarse(latency)) => (latency, None),
         };
 
-        Ok(Settings {
-            nemeses: if nemeses.is_empty() { Settings::DEFAULT_NEMESES.map(str::to_owned).into() } else { nemeses },
+        Ok(ComparisonSettings {
+            nemeses: if nemeses.is_empty() {
+                ComparisonSettings::DEFAULT_NEMESES.map(str::to_owned).into()
+            } else {
+                nemeses
+            },
             situations,
             seeds: self.seeds.for_measurements().map(|seeds| seeds.end - seeds.start).or(study.seeds).unwrap_or(1),
             duration: self.duration.unwrap_or(default_duration),
@@ -150,7 +154,7 @@ impl Arguments {
             is_detailed: self.detailed
                 || self.study.is_some()
                 || columns.iter().any(|column| column.system.has_parameters()),
-            ..Settings::default()
+            ..ComparisonSettings::default()
         })
     }
 
@@ -202,7 +206,7 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8> 
 struct Comparison<'a> {
     arguments: &'a Arguments,
     study: Study,
-    settings: Settings,
+    settings: ComparisonSettings,
     baseline: Option<Baseline>,
     experiments: Vec<Experiment>,
 }

@@ -122,3 +122,8 @@ impl Behavior {
         format >= self.first_format()
     }
 }
+
+/// Returns whether released builds sent different messages for one plan of `design`. A capsule does not identify its build.
+pub fn has_revised_messages(design: &str, format: u32) -> bool {
+    design == "crdt" && !Behavior::CurrentGossip.is_in(format)
+}

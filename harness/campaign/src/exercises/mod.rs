@@ -19,7 +19,7 @@ use crate::specification::options::CampaignOptions;
 use crate::specification::shard::Shard;
 use crate::specification::spec::{Cell, Spec};
 use stages::{PING_PONG_STAGES, SHORTENER_STAGES};
-pub use stages::{Rule, Scenario};
+pub use stages::{Rule, StageScenario};
 
 /// The simulated time for the fault of each node and the healthy period before it. A drill determines its own length.
 const TIME_PER_NODE: Duration = Duration::from_secs(5);
@@ -49,7 +49,7 @@ pub struct Stage {
     /// The keys that replace those of the student's config.
     config: &'static str,
     /// The kinds of runs. The first should be short, because a campaign repeats it to check determinism.
-    scenarios: &'static [Scenario],
+    scenarios: &'static [StageScenario],
 }
 
 /// The keys that all stages set, so that a student's config cannot make the test easier.
@@ -136,7 +136,7 @@ impl Stage {
     pub fn campaign(&self, registry: &Registry, seeds: u64, candidates: usize) -> Result<Spec> {
         let cluster = registry.cluster().expect("a stage has a config");
         let host_count = u32::try_from(cluster.nodes + cluster.also.len()).expect("a stage has few hosts");
-        let Scenario { workload, nemesis, .. } = self.scenarios[0];
+        let StageScenario { workload, nemesis, .. } = self.scenarios[0];
         let options = CampaignOptions {
             name: Some(self.name.to_owned()),
             workloads: vec![workload.to_owned()],
@@ -152,12 +152,12 @@ impl Stage {
         let (spec, _) = Spec::from_options(options, Shard::default(), registry)?;
 
         // Only drills adapt their faults to real-time mode, and only their load is light enough for its proxies.
-        let is_supported = |scenario: &&Scenario| scenario.is_drill || !cluster.real_time;
-        let to_cell = |scenario: &Scenario| Cell::new(cluster.system().name, scenario.workload, scenario.nemesis);
+        let is_supported = |scenario: &&StageScenario| scenario.is_drill || !cluster.real_time;
+        let to_cell = |scenario: &StageScenario| Cell::new(cluster.system().name, scenario.workload, scenario.nemesis);
         Ok(Spec { cells: self.scenarios.iter().filter(is_supported).map(to_cell).collect(), ..spec })
     }
 
-    fn scenario(&self, nemesis: &str) -> Option<&'static Scenario> {
+    fn scenario(&self, nemesis: &str) -> Option<&'static StageScenario> {
         self.scenarios.iter().find(|scenario| scenario.nemesis == nemesis)
     }
 }
@@ -181,7 +181,7 @@ pub fn render_junit(exercise: Exercise, results: &[StageResult]) -> String {
     render_suites(exercise.name(), vec![suite])
 }
 
-fn describe_finding(signature: &Signature, scenario: Option<&Scenario>) -> String {
+fn describe_finding(signature: &Signature, scenario: Option<&StageScenario>) -> String {
     let situation = scenario.map(|scenario| format!(" with {}", scenario.about));
     format!("found `{}`{}", signature.anomaly, situation.unwrap_or_default())
 }
@@ -211,7 +211,7 @@ pub struct StageResult {
     /// The run directory of the first finding, relative to the campaign's directory.
     pub run_dir: Option<PathBuf>,
     /// The scenario of the first finding.
-    pub scenario: Option<&'static Scenario>,
+    pub scenario: Option<&'static StageScenario>,
     /// Whether the stage failed before any run, because the server did not start.
     pub is_start_failure: bool,
 }

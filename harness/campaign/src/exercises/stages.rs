@@ -37,7 +37,7 @@ const GOSSIP: Rule = Rule { title: "Gossip", stage: "crdt" };
 /// One kind of run in a stage.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Scenario {
+pub struct StageScenario {
     /// The situation that the run creates.
     pub about: &'static str,
     /// The rule that the run tests.
@@ -47,8 +47,8 @@ pub struct Scenario {
     pub(super) is_drill: bool,
 }
 
-const fn drill(drill: &Drill, rule: Rule) -> Scenario {
-    Scenario { about: drill.about, rule, workload: drill.workload, nemesis: drill.name, is_drill: true }
+const fn drill(drill: &Drill, rule: Rule) -> StageScenario {
+    StageScenario { about: drill.about, rule, workload: drill.workload, nemesis: drill.name, is_drill: true }
 }
 
 const MEMORY: Stage = Stage {
@@ -71,7 +71,7 @@ const DISK: Stage = Stage {
         drill(&RESTARTS, DURABILITY),
         drill(&REWRITES, DURABILITY),
         // A long log reaches code that the drills do not, such as compaction.
-        Scenario {
+        StageScenario {
             about: "many links across restarts",
             rule: DURABILITY,
             workload: "set",
@@ -101,7 +101,7 @@ const REDIS: Stage = Stage {
         drill(&LOST_REPLIES, UNKNOWN_OUTCOMES),
         drill(&RESTARTS, NO_LOCAL_STATE),
         drill(&OUTAGES, AVAILABILITY),
-        Scenario {
+        StageScenario {
             about: "aliases under partitions",
             rule: UNKNOWN_OUTCOMES,
             workload: "claim",

@@ -59,7 +59,7 @@ fn the_readme_states_each_rule_under_the_stage_that_the_rule_names() {
         let path = format!("{}/../template/exercises/{}/README.md", env!("CARGO_MANIFEST_DIR"), exercise.name());
         let readme = std::fs::read_to_string(path).unwrap();
 
-        for Scenario { rule, .. } in stage.scenarios {
+        for StageScenario { rule, .. } in stage.scenarios {
             let (text_before, _) = readme.split_once(&format!("- **{}.**", rule.title)).expect(rule.title);
             let heading = text_before.lines().rfind(|line| line.starts_with("### ")).unwrap();
             assert!(heading.ends_with(rule.stage), "{rule:?} is under {heading}");

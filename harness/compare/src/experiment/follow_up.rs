@@ -11,7 +11,7 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_nemesis::{Fault, Target};
 
 use super::{Experiment, MeasureError, Save};
-use crate::inputs::{Settings, Situation};
+use crate::inputs::{ComparisonSettings, Situation};
 use crate::metrics::observation::Observation;
 use crate::metrics::stream::Downtime;
 use crate::plan::case::Case;
@@ -30,7 +30,7 @@ pub(crate) const ROUNDS: [Range<usize>; 3] =
     [1..SAMPLES_FOR_WORST_CASE, SAMPLES_FOR_WORST_CASE..MAX_SAMPLES / 2, MAX_SAMPLES / 2..MAX_SAMPLES];
 
 /// Returns whether `source` repeats a whole run of this seed.
-fn includes(source: Source, Run { scenario, seed, .. }: &Run, settings: &Settings) -> bool {
+fn includes(source: Source, Run { scenario, seed, .. }: &Run, settings: &ComparisonSettings) -> bool {
     let is_included = match source {
         Source::Workload => [Scenario::HEALTHY, Scenario::Probe(Probe::Redirects)].contains(scenario),
         Source::Staleness => *scenario == Scenario::Probe(Probe::Staleness),

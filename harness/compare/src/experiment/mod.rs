@@ -25,7 +25,7 @@ use netsplit_core::exhaustive::placements::Placements;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 
 use crate::inputs::regions::Placement;
-use crate::inputs::{ComparedSystem, Settings, has_registers};
+use crate::inputs::{ComparedSystem, ComparisonSettings, has_registers};
 use crate::judge::Overall;
 use crate::metrics::CompletedRun;
 use crate::metrics::observation::Observation;
@@ -68,7 +68,7 @@ pub enum MeasureError {
 #[derive(Clone)]
 pub struct Experiment {
     compared_system: ComparedSystem,
-    settings: Settings,
+    settings: ComparisonSettings,
     /// A run without faults, which shows the workload and the hosts of the cluster.
     sample: Case,
     placement: Placement,
@@ -80,7 +80,7 @@ impl Experiment {
     pub fn plan(
         first_seed: u64,
         compared_system: ComparedSystem,
-        settings: &Settings,
+        settings: &ComparisonSettings,
     ) -> Result<Experiment, BadConfig> {
         let compared_system = compared_system.with_timeout_scale(settings.timeout_scale());
         let settings = settings.for_variant(&compared_system.registry.variant(compared_system.system.name, None)?);

@@ -11,7 +11,7 @@ use crate::registry::Registry;
 use crate::table::Scorecard;
 use crate::table::sightings::Cause;
 
-fn plan(system: &str, settings: &Settings) -> Experiment {
+fn plan(system: &str, settings: &ComparisonSettings) -> Experiment {
     let registry = Registry::builtin();
     let compared_system = ComparedSystem { label: system.into(), system: registry.system(system).unwrap(), registry };
     Experiment::plan(0, compared_system, settings).unwrap()
@@ -24,7 +24,7 @@ fn cases(experiment: &Experiment) -> impl Iterator<Item = Case> {
 #[test]
 fn all_shorteners_get_the_same_requests_links_and_fault_times() {
     let nemeses = Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
-    let settings = Settings { nemeses, seeds: 3, nodes: Some(5), ..Settings::default() };
+    let settings = ComparisonSettings { nemeses, seeds: 3, nodes: Some(5), ..ComparisonSettings::default() };
     let inputs_of = |system| {
         // Clients avoid a node that has lost power, and that node can stand in for Redis.
         let is_common =
@@ -57,7 +57,7 @@ fn all_shorteners_get_the_same_requests_links_and_fault_times() {
 
 #[test]
 fn every_host_is_on_each_side_of_some_largest_minority() {
-    let with_nodes = |nodes| plan("redis", &Settings { nodes: Some(nodes), ..Settings::default() });
+    let with_nodes = |nodes| plan("redis", &ComparisonSettings { nodes: Some(nodes), ..ComparisonSettings::default() });
     assert_eq!(with_nodes(2).minorities(), Vec::<Vec<String>>::new());
 
     for nodes in 3..=9 {
@@ -76,7 +76,10 @@ fn every_host_is_on_each_side_of_some_largest_minority() {
 #[test]
 fn a_named_nemesis_hits_the_nodes_and_redis() {
     for nemesis in ["amnesia", "rolling-restart", "pause"] {
-        let settings = Settings { situations: vec![NamedSituation::of_nemesis(nemesis)], ..Settings::default() };
+        let settings = ComparisonSettings {
+            situations: vec![NamedSituation::of_nemesis(nemesis)],
+            ..ComparisonSettings::default()
+        };
         let experiment =
             plan("redis", &settings).filter(|run| run.scenario.belongs_to(&Situation::Nemesis(nemesis.into())));
 
@@ -94,7 +97,8 @@ fn a_named_nemesis_hits_the_nodes_and_redis() {
 fn naming_a_situation_changes_none_of_its_runs() {
     let plans = |names: &[&str]| {
         let situations = names.iter().map(|name| NamedSituation::of_nemesis(name)).collect();
-        let experiment = plan("crdt", &Settings { situations, nodes: Some(3), ..Settings::default() });
+        let experiment =
+            plan("crdt", &ComparisonSettings { situations, nodes: Some(3), ..ComparisonSettings::default() });
         cases(&experiment).map(|case| case.plan).collect::<Vec<_>>()
     };
     assert!(plans(&[]) == plans(&["node-loss", "partition"]));
@@ -102,7 +106,7 @@ fn naming_a_situation_changes_none_of_its_runs() {
 
 #[test]
 fn every_link_of_a_timed_run_has_the_whole_range_of_latencies() {
-    let experiment = plan("redis", &Settings::default())
+    let experiment = plan("redis", &ComparisonSettings::default())
         .filter(|run| run.scenario == Scenario::HEALTHY || run.scenario.has_long_fault());
     for case in cases(&experiment) {
         let links = case.varying_links();
@@ -111,8 +115,8 @@ fn every_link_of_a_timed_run_has_the_whole_range_of_latencies() {
 }
 
 fn search(system: &str, nodes: usize) -> Profile {
-    let experiment =
-        plan(system, &Settings { nodes: Some(nodes), ..Settings::default() }).filter(|run| run.plan_seed == 0);
+    let experiment = plan(system, &ComparisonSettings { nodes: Some(nodes), ..ComparisonSettings::default() })
+        .filter(|run| run.plan_seed == 0);
     let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
     experiment.search(&mut profile, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
     profile

@@ -9,7 +9,7 @@ mod traffic;
 pub use compared_system::ComparedSystem;
 pub(crate) use compared_system::{has_cache, has_registers};
 pub use regions::Regions;
-pub use settings::Settings;
+pub use settings::ComparisonSettings;
 pub use situation::{NamedSituation, Situation};
 pub(crate) use traffic::Popularity;
 pub use traffic::Traffic;

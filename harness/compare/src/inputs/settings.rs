@@ -12,7 +12,7 @@ const MIN_FAULT_LENGTH: Duration = Duration::from_secs(4);
 
 /// The conditions that all systems are compared under.
 #[derive(Clone, Debug)]
-pub struct Settings {
+pub struct ComparisonSettings {
     /// The nemeses. Each one gets its own runs.
     pub nemeses: Vec<String>,
     /// The situations that the user has named. A situation can appear more than once.
@@ -37,13 +37,13 @@ pub struct Settings {
     pub min_fault_length: Duration,
 }
 
-impl Default for Settings {
-    fn default() -> Settings {
-        Settings {
+impl Default for ComparisonSettings {
+    fn default() -> ComparisonSettings {
+        ComparisonSettings {
             nemeses: Vec::new(),
             situations: Vec::new(),
             seeds: 1,
-            duration: Settings::DEFAULT_DURATION,
+            duration: ComparisonSettings::DEFAULT_DURATION,
             nodes: None,
             latency: LinkLatency::default(),
             regions: None,
@@ -55,7 +55,7 @@ impl Default for Settings {
     }
 }
 
-impl Settings {
+impl ComparisonSettings {
     /// The default length of a run with random faults, for simulated systems.
     pub const DEFAULT_DURATION: Duration = Duration::from_secs(10);
 
@@ -97,7 +97,7 @@ impl Settings {
 
     /// Returns the time in which the steady requests visit every key.
     pub(crate) fn key_cycle(&self) -> Duration {
-        self.request_interval() * (Settings::STEADY_KEYS + 1)
+        self.request_interval() * (ComparisonSettings::STEADY_KEYS + 1)
     }
 
     /// Returns how long the requests run before a fault. A new connection and its first request need a few round trips.
@@ -116,9 +116,13 @@ impl Settings {
     }
 
     /// Returns the settings for one system, whose parameters can set the number of nodes and need longer faults.
-    pub(crate) fn for_variant(&self, variant: &Variant) -> Settings {
+    pub(crate) fn for_variant(&self, variant: &Variant) -> ComparisonSettings {
         let failover_delay = self.regions.as_ref().map(|regions| regions.failover_delay).unwrap_or_default();
         let max_timeout = variant.request_timeout().unwrap_or_default().max(variant.election_time).max(failover_delay);
-        Settings { nodes: variant.node_count().or(self.nodes), min_fault_length: 4 * max_timeout, ..self.clone() }
+        ComparisonSettings {
+            nodes: variant.node_count().or(self.nodes),
+            min_fault_length: 4 * max_timeout,
+            ..self.clone()
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::Operation;
 
-use crate::inputs::Settings;
+use crate::inputs::ComparisonSettings;
 use crate::inputs::regions::Placement;
 use crate::pipeline::Trial;
 use crate::plans::{Clients, Run};
@@ -16,7 +16,7 @@ pub(crate) struct CompletedRun<'a> {
     pub(crate) run: &'a Run,
     pub(crate) trial: &'a Trial,
     pub(crate) placement: &'a Placement,
-    pub(crate) settings: &'a Settings,
+    pub(crate) settings: &'a ComparisonSettings,
     pub(crate) clients: &'a Clients,
 }
 

@@ -17,7 +17,7 @@ use netsplit_workloads::set::SET;
 use super::planner::MAX_CACHE_FILL_MS;
 use super::{Probe, Scenario};
 use crate::inputs::regions::{Jitter, Placement};
-use crate::inputs::{Settings, has_cache};
+use crate::inputs::{ComparisonSettings, has_cache};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, Latency, LinkLatency, Plan};
 
@@ -93,7 +93,12 @@ fn copy_timing(plan: &mut Plan, reference: &Plan, variant: &Variant) {
 
 /// Gives the links and the disks the times of the deployment. A run that reports no time keeps coarse ticks and constant
 /// latencies, which are cheaper to simulate.
-pub(super) fn set_links_and_disks(case: &mut Case, scenario: &Scenario, placement: &Placement, settings: &Settings) {
+pub(super) fn set_links_and_disks(
+    case: &mut Case,
+    scenario: &Scenario,
+    placement: &Placement,
+    settings: &ComparisonSettings,
+) {
     let reports_times = match scenario {
         Scenario::Probe(probe) => matches!(probe, Probe::Redirects | Probe::Staleness | Probe::OwnWrites { .. }),
         _ => scenario.is_in_table(settings),

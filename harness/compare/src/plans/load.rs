@@ -10,7 +10,7 @@ use netsplit_workloads::{Op, PlannedOp};
 use rand::Rng;
 
 use super::planner::{Client, MAX_CACHE_FILL_MS, Planner};
-use crate::inputs::{Popularity, Settings, Traffic};
+use crate::inputs::{ComparisonSettings, Popularity, Traffic};
 use crate::plan::to_millis;
 use crate::statistics::{to_f64, to_u64};
 
@@ -112,7 +112,7 @@ impl<'p, 'a> Load<'p, 'a> {
 
         for (index, at_ms) in times.enumerate() {
             for &region in &regions {
-                let turn = (index + region) % Settings::STEADY_KEYS as usize;
+                let turn = (index + region) % ComparisonSettings::STEADY_KEYS as usize;
                 let node = self.planner.route(at_ms, region);
                 let node_index = placement.nodes.iter().take_while(|(other, _)| *other != node).count();
                 let key = self.number(match keys {

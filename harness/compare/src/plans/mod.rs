@@ -26,14 +26,14 @@ pub(crate) use planner::Clients;
 pub use run::{Probe, Run, Scenario};
 
 use crate::inputs::regions::Placement;
-use crate::inputs::{ComparedSystem, Settings, Situation};
+use crate::inputs::{ComparedSystem, ComparisonSettings, Situation};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config};
 use planner::Planner;
 
 impl Run {
     /// Generates the run's plan.
-    pub fn plan(&self, compared_system: &ComparedSystem, settings: &Settings) -> Result<Case, BadConfig> {
+    pub fn plan(&self, compared_system: &ComparedSystem, settings: &ComparisonSettings) -> Result<Case, BadConfig> {
         self.plan_with_clients(compared_system, settings).map(|(case, _)| case)
     }
 
@@ -41,7 +41,7 @@ impl Run {
     pub(crate) fn plan_with_clients(
         &self,
         compared_system: &ComparedSystem,
-        settings: &Settings,
+        settings: &ComparisonSettings,
     ) -> Result<(Case, Clients), BadConfig> {
         if let Scenario::Placement(plan) = &self.scenario {
             return Ok((Case::from_plan(*plan.clone(), &compared_system.registry)?, Clients::default()));
@@ -64,7 +64,7 @@ impl Run {
         &self,
         config: &Config,
         compared_system: &ComparedSystem,
-        settings: &Settings,
+        settings: &ComparisonSettings,
     ) -> Result<(Case, Placement), BadConfig> {
         let mut case = Case::generate(self.plan_seed, config, &compared_system.registry)?;
         // A real program keeps the faults that suit its timeouts.
@@ -79,7 +79,7 @@ impl Run {
     pub(crate) fn config(
         &self,
         ComparedSystem { system, registry, .. }: &ComparedSystem,
-        settings: &Settings,
+        settings: &ComparisonSettings,
     ) -> Config {
         let time_limit = match &self.scenario {
             Scenario::Situation(Situation::Nemesis(_) | Situation::Schedule(_), _) => settings.duration,
@@ -98,7 +98,12 @@ impl Run {
     }
 
     /// Sets the faults and the requests of the scenario.
-    fn plan_requests(&self, case: &mut Case, placement: &Placement, settings: &Settings) -> Result<Clients, BadConfig> {
+    fn plan_requests(
+        &self,
+        case: &mut Case,
+        placement: &Placement,
+        settings: &ComparisonSettings,
+    ) -> Result<Clients, BadConfig> {
         let is_search = matches!(self.scenario, Scenario::Situation(..)) && !self.scenario.is_in_table(settings);
         if is_search && settings.traffic.is_none() {
             requests::apply_default_workload(case, case.length_ms - case.start_ms);

@@ -14,7 +14,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::requests::{apply_default_workload, has_independent_requests, to_scripts};
 use crate::inputs::regions::Placement;
-use crate::inputs::{Settings, has_cache, has_registers};
+use crate::inputs::{ComparisonSettings, has_cache, has_registers};
 use crate::plan::case::Case;
 use crate::plan::to_millis;
 
@@ -69,7 +69,7 @@ pub(super) struct Avoided {
 pub(super) struct Planner<'a> {
     pub(super) case: &'a mut Case,
     pub(super) placement: &'a Placement,
-    pub(super) settings: &'a Settings,
+    pub(super) settings: &'a ComparisonSettings,
     pub(super) rng: ChaCha8Rng,
     pub(super) avoided: Vec<Avoided>,
     /// The requests that do not wait for each other.
@@ -89,7 +89,7 @@ pub(super) struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(case: &'a mut Case, placement: &'a Placement, settings: &'a Settings) -> Planner<'a> {
+    pub(super) fn new(case: &'a mut Case, placement: &'a Placement, settings: &'a ComparisonSettings) -> Planner<'a> {
         Planner {
             rng: labeled_rng(case.seed, "traffic"),
             has_cache: has_cache(&case.variant()),

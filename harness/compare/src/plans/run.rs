@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use netsplit_nemesis::NONE;
 
-use crate::inputs::{Settings, Situation};
+use crate::inputs::{ComparisonSettings, Situation};
 use crate::plan::Plan;
 
 /// The faults and the purpose of a run.
@@ -70,7 +70,7 @@ impl Scenario {
     }
 
     /// Returns whether the table of situations has a row for the run. The default nemeses only search for anomalies.
-    pub(crate) fn is_in_table(&self, settings: &Settings) -> bool {
+    pub(crate) fn is_in_table(&self, settings: &ComparisonSettings) -> bool {
         match self.situation() {
             _ if self.belongs_to(&Situation::PowerLoss) => true,
             Some(Situation::Nemesis(_)) => settings.situations.iter().any(|named| self.belongs_to(&named.situation)),
@@ -79,7 +79,7 @@ impl Scenario {
     }
 
     /// Returns whether one of the comparison's nemeses generates the faults. A situation can name another nemesis.
-    pub(crate) fn is_random(&self, settings: &Settings) -> bool {
+    pub(crate) fn is_random(&self, settings: &ComparisonSettings) -> bool {
         matches!(self.situation(), Some(Situation::Nemesis(name)) if settings.nemeses.contains(name))
     }
 
@@ -146,7 +146,7 @@ impl Run {
     }
 
     /// Returns how long the clients send requests during the long fault.
-    pub(crate) fn fault_length(&self, settings: &Settings) -> Duration {
+    pub(crate) fn fault_length(&self, settings: &ComparisonSettings) -> Duration {
         self.fault_length.unwrap_or_else(|| settings.fault_length())
     }
 }

@@ -16,7 +16,7 @@ use super::load::{Load, UpdateKeys, cache_fill_ms, warm_up_ms};
 use super::planner::{Avoided, Client, Clients, Planner};
 use super::requests::CLAIMS_PER_ALIAS;
 use super::run::Run;
-use crate::inputs::{Settings, Situation, Traffic};
+use crate::inputs::{ComparisonSettings, Situation, Traffic};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, MANUAL_NEMESIS, schedule, to_millis};
 use crate::statistics::to_u64;
@@ -242,7 +242,7 @@ fn aim_last_fault(case: &mut Case, hosts: &[String]) {
 }
 
 /// Replaces the faults with those of a schedule file, whose times count from the start of the main phase.
-fn apply_schedule(case: &mut Case, path: &str, settings: &Settings) -> Result<(), BadConfig> {
+fn apply_schedule(case: &mut Case, path: &str, settings: &ComparisonSettings) -> Result<(), BadConfig> {
     let named = settings.situations.iter().find(|named| named.situation.name() == path);
     let text = &named.expect("only a named schedule gets a run").schedule_text;
     let max_length = settings.duration.max(MAX_SCHEDULE_LENGTH);

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use netsplit_checker::Kind;
 
 use super::notes::describe_nemesis;
-use crate::inputs::{Settings, Situation};
+use crate::inputs::{ComparisonSettings, Situation};
 use crate::metrics::observation::Observation;
 use crate::metrics::timeline::{Request, Timeline};
 use crate::report::formatting::{format_count, format_duration, format_list};
@@ -49,7 +49,7 @@ const MARKS: [(Selector, &str, &str, &str); 5] = [
 ];
 
 /// Renders one group of plots for each scenario.
-pub(super) fn render_charts(profiles: &[Profile], settings: &Settings) -> Markup {
+pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings) -> Markup {
     html! {
         p.legend {
             @for (_, class, meaning, shape) in MARKS {

@@ -4,7 +4,7 @@ use netsplit_core::system_name::SystemName;
 
 use super::situations::add_named_rows;
 use super::summary::Summary;
-use crate::study::{Decision, Finding, Status};
+use crate::study::{Decision, RequirementResult, Status};
 use crate::table::Scorecard;
 use crate::wording::cell::TableCell;
 
@@ -26,13 +26,15 @@ pub fn grid(cards: &[Scorecard], decisions: &[Decision]) -> Summary {
 
 fn with_names(decisions: &[Decision], names: impl Iterator<Item = String>) -> Summary {
     let mut summary = Summary::without_rows(names);
-    for (index, Finding { requirement, .. }) in decisions.iter().take(1).flat_map(|first| &first.results).enumerate() {
+    for (index, RequirementResult { requirement, .. }) in
+        decisions.iter().take(1).flat_map(|first| &first.results).enumerate()
+    {
         summary.add_row(requirement, "", decisions.iter().map(|decision| to_cell(&decision.results[index])));
     }
     summary
 }
 
-fn to_cell(Finding { status, evidence, .. }: &Finding) -> TableCell {
+fn to_cell(RequirementResult { status, evidence, .. }: &RequirementResult) -> TableCell {
     match status {
         Status::Met => TableCell::plain(format!("✓ {evidence}")),
         Status::Missed => TableCell::new(format!("✗ {evidence}"), true),

@@ -4,14 +4,14 @@ use netsplit_report::escaped_for_markdown;
 
 use super::summary::Summary;
 use super::{Conclusions, grid, notes, overview, remarks};
-use crate::inputs::Settings;
+use crate::inputs::ComparisonSettings;
 use crate::study;
 use crate::table::Profile;
 
 /// Renders any decision, and then the table. `command` is the command that generated them.
 pub fn render_markdown(
     profiles: &[Profile],
-    settings: &Settings,
+    settings: &ComparisonSettings,
     conclusions: &Conclusions<'_>,
     command: &str,
 ) -> String {

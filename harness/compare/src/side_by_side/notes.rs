@@ -7,7 +7,7 @@ use netsplit_runtime::system::parameters::REGION;
 
 use super::overview;
 use crate::experiment::example::Example;
-use crate::inputs::{ComparedSystem, Settings, Situation};
+use crate::inputs::{ComparedSystem, ComparisonSettings, Situation};
 use crate::metrics::anomaly::{
     Anomaly, AnomalyStatus, CRASH, DUPLICATE_ALIAS, FAILED_RECOVERY, LOST_WRITE, SERVER_ERROR, STALE_READ,
 };
@@ -19,7 +19,7 @@ use crate::table::{Occurrence, Profile, Scorecard};
 use crate::wording::description::{LIMITS, describe_conditions};
 
 /// Says what is compared, and under which faults.
-pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> String {
+pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &ComparisonSettings) -> String {
     let columns = profiles.iter().zip(cards).filter(|(_, card)| !overview::is_aside(card, cards));
     let columns: Vec<&Profile> = columns.map(|(profile, _)| profile).collect();
 
@@ -51,7 +51,7 @@ fn describe_coverage(nemesis: &str, columns: &[&Profile]) -> Option<String> {
 }
 
 /// Names the service and its size, and the latency if all links have the same range.
-fn describe_subject(cards: &[Scorecard], settings: &Settings) -> String {
+fn describe_subject(cards: &[Scorecard], settings: &ComparisonSettings) -> String {
     let latency = match &settings.regions {
         Some(regions) if regions.list.len() > 1 => None,
         Some(regions) => Some(regions.one_way_ms[0][0].to_string()),
@@ -63,7 +63,7 @@ fn describe_subject(cards: &[Scorecard], settings: &Settings) -> String {
 }
 
 /// Says what the requirements of a study apply to.
-pub fn grid_title(cards: &[Scorecard], settings: &Settings) -> String {
+pub fn grid_title(cards: &[Scorecard], settings: &ComparisonSettings) -> String {
     format!("Requirements for {}", describe_subject(cards, settings))
 }
 
@@ -89,7 +89,7 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 }
 
 /// Returns the paragraphs that a reader needs to interpret the detailed table.
-pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
+pub fn notes(profiles: &[Profile], settings: &ComparisonSettings) -> Vec<String> {
     let mut notes = Vec::new();
     if settings.is_detailed {
         notes.extend([describe_conditions(settings).join(" "), LIMITS.to_owned()]);

@@ -6,7 +6,7 @@ use super::figure_cells::region_summaries;
 use super::grid::full_grid;
 use super::summary::Summary;
 use super::{chart, latency_plot, notes, overview, remarks, rows, situations, staleness_plots, sweep_plots};
-use crate::inputs::Settings;
+use crate::inputs::ComparisonSettings;
 use crate::metrics::anomaly::Anomaly;
 use crate::plans::requests;
 use crate::report::layout::{Page, render_inline_code};
@@ -50,7 +50,12 @@ pub fn describe_change(Change { system, metric, direction, before, after }: &Cha
 }
 
 /// Renders the page. `command` is the command that generated it.
-pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conclusions<'_>, command: &str) -> String {
+pub fn render_html(
+    profiles: &[Profile],
+    settings: &ComparisonSettings,
+    conclusions: &Conclusions<'_>,
+    command: &str,
+) -> String {
     let Conclusions { cards, anomalies, decisions, changes } = *conclusions;
 
     let title =
@@ -98,7 +103,7 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conc
     Page { title: "netsplit compare", style: STYLE, scripts: &[], allows_forms: false }.render(None, &header, &main)
 }
 
-fn render_conditions(settings: &Settings) -> Markup {
+fn render_conditions(settings: &ComparisonSettings) -> Markup {
     html! {
         dl #conditions {
             dt { "Deployment" } dd { (render_inline_code(&describe_deployment(settings).join(" "))) }
@@ -132,7 +137,7 @@ fn render_staleness(profiles: &[Profile], cards: &[Scorecard]) -> Markup {
     }
 }
 
-fn render_requests(profiles: &[Profile], settings: &Settings) -> Markup {
+fn render_requests(profiles: &[Profile], settings: &ComparisonSettings) -> Markup {
     html! {
         summary { "Requests during faults" }
         p { "Each mark is one request. Its position shows when it was sent and how long it took." }
@@ -152,7 +157,12 @@ fn render_anomalies(anomalies: &[ListedAnomaly]) -> Markup {
 }
 
 /// Renders the parts that a reader opens on demand.
-fn render_details(profiles: &[Profile], cards: &[Scorecard], settings: &Settings, overview: &Summary) -> Markup {
+fn render_details(
+    profiles: &[Profile],
+    cards: &[Scorecard],
+    settings: &ComparisonSettings,
+    overview: &Summary,
+) -> Markup {
     let summary = rows::summary(profiles, cards);
     let regions = region_summaries(cards);
     html! {

@@ -4,7 +4,7 @@ use netsplit_runtime::system::parameters::Value;
 
 use super::Conclusions;
 use super::overview::is_aside;
-use crate::inputs::Settings;
+use crate::inputs::ComparisonSettings;
 use crate::report::formatting::format_list;
 use crate::table::Scorecard;
 use crate::table::scorecard::Guarantee;
@@ -28,7 +28,10 @@ pub fn remarks(cards: &[Scorecard]) -> Vec<String> {
 }
 
 /// Returns the sentences that explain surprising cells, both in the table and in the grid of requirements.
-pub fn explanations(Conclusions { cards, anomalies, .. }: &Conclusions<'_>, settings: &Settings) -> Vec<String> {
+pub fn explanations(
+    Conclusions { cards, anomalies, .. }: &Conclusions<'_>,
+    settings: &ComparisonSettings,
+) -> Vec<String> {
     let mut sentences = Vec::new();
     for card in cards.iter().filter(|card| matches!(card.guarantee, Guarantee::Refuted { .. })) {
         let mut examples = anomalies.iter().filter(|listed| listed.system == card.label);

@@ -7,7 +7,7 @@ use netsplit_core::untrusted;
 use netsplit_report::table::{Row, Table};
 use serde::Serialize;
 
-use crate::inputs::Settings;
+use crate::inputs::ComparisonSettings;
 use crate::report::formatting::format_list;
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
@@ -29,7 +29,7 @@ const METHOD_TOLERANCE: f64 = 2.0;
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
 /// Returns one row for each measured figure of each system and region, followed by its table of situations.
-pub fn metrics_table(cards: &[Scorecard], settings: &Settings) -> Table {
+pub fn metrics_table(cards: &[Scorecard], settings: &ComparisonSettings) -> Table {
     let conditions = describe_conditions(settings).join(" ");
     let regions = settings.regions.iter().flat_map(|regions| regions.list.iter().enumerate());
     let scopes: Vec<(Option<usize>, &str)> =

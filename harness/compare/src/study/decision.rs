@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::evaluation::{evaluate_aliases, evaluate_consistency};
 use super::failures::{evaluate_everywhere, evaluate_isolation, evaluate_named, evaluate_survival};
-use super::finding::{Finding, Status};
+use super::finding::{RequirementResult, Status};
 use super::ranking::rank;
 use super::requirement::{Condition, Requirement};
 use crate::inputs::Situation;
@@ -22,9 +22,9 @@ pub struct Decision {
     /// The worst status of any requirement.
     pub status: Status,
     /// The requirements that the design is not known to meet.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<RequirementResult>,
     /// The result of every requirement, in the order of the study.
-    pub results: Vec<Finding>,
+    pub results: Vec<RequirementResult>,
     /// Whether this is the recommended design.
     pub chosen: bool,
     /// A parameter with which the design missed no requirement, such as `wait=1`.
@@ -38,10 +38,11 @@ impl Decision {
         let required: Vec<Situation> = survivals.filter_map(Requirement::situation).collect();
 
         let to_finding = |Requirement { text, condition }: &Requirement| {
-            let finding = evaluate(card, condition, &required).unwrap_or_else(|| Finding::new(Status::NotMeasured, ""));
-            Finding { requirement: text.clone(), ..finding }
+            let finding =
+                evaluate(card, condition, &required).unwrap_or_else(|| RequirementResult::new(Status::NotMeasured, ""));
+            RequirementResult { requirement: text.clone(), ..finding }
         };
-        let results: Vec<Finding> = requirements.iter().map(to_finding).collect();
+        let results: Vec<RequirementResult> = requirements.iter().map(to_finding).collect();
         Decision {
             system: card.label.clone(),
             status: results.iter().map(|result| result.status).max().unwrap_or(Status::Met),
@@ -52,7 +53,7 @@ impl Decision {
         }
     }
 
-    pub(super) fn misses(&self) -> impl Iterator<Item = &Finding> {
+    pub(super) fn misses(&self) -> impl Iterator<Item = &RequirementResult> {
         self.findings.iter().filter(|finding| finding.status == Status::Missed)
     }
 
@@ -63,7 +64,7 @@ impl Decision {
 }
 
 /// Returns `None` if the requirement cannot be evaluated. The design must survive the `required` situations.
-fn evaluate(card: &Scorecard, condition: &Condition, required: &[Situation]) -> Option<Finding> {
+fn evaluate(card: &Scorecard, condition: &Condition, required: &[Situation]) -> Option<RequirementResult> {
     match condition {
         Condition::Limit(limit) => evaluate_everywhere(card, *limit, required),
         Condition::During(situation, limit) => evaluate_named(card, situation, *limit),

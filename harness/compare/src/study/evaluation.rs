@@ -2,7 +2,7 @@
 
 use netsplit_runtime::system::{Level, Offer};
 
-use super::finding::{Assumption, Finding, Status};
+use super::finding::{Assumption, RequirementResult, Status};
 use super::requirement::{LEVELS, Limit};
 use crate::inputs::Situation;
 use crate::statistics::Estimate;
@@ -20,10 +20,10 @@ use crate::wording::terms;
 /// The time of a disk sync, unless the study sets it.
 const DEFAULT_SYNC_MS: f64 = 6.0;
 
-impl Finding {
-    pub(super) fn with_condition(self, condition: &str) -> Finding {
+impl RequirementResult {
+    pub(super) fn with_condition(self, condition: &str) -> RequirementResult {
         let evidence = format!("{} {condition}", self.evidence);
-        Finding { evidence, assumption: Some(Assumption::Condition(condition.to_owned())), ..self }
+        RequirementResult { evidence, assumption: Some(Assumption::Condition(condition.to_owned())), ..self }
     }
 
     /// Reports whether the absence of an anomaly is guaranteed, or was only observed in the search and in the runs from
@@ -34,21 +34,28 @@ impl Finding {
         property: Property,
         situation: Option<&Situation>,
         source: Source,
-    ) -> Finding {
+    ) -> RequirementResult {
         if self.status != Status::Met {
             return self;
         }
 
         let evidence = terms::absence(card, property, situation, "guaranteed");
         if !card.guarantees(property) {
-            return Finding::only_observed(&evidence, source);
+            return RequirementResult::only_observed(&evidence, source);
         }
-        Finding { open_sources: Vec::from_iter(card.is_real.then_some(source)), ..Finding::new(Status::Met, evidence) }
+        RequirementResult {
+            open_sources: Vec::from_iter(card.is_real.then_some(source)),
+            ..RequirementResult::new(Status::Met, evidence)
+        }
     }
 
     /// Returns the result for a requirement that the runs from `source` met, and that no guarantee covers.
-    fn only_observed(evidence: &str, source: Source) -> Finding {
-        Finding { is_unproven: true, open_sources: vec![source], ..Finding::new(Status::Met, evidence) }
+    fn only_observed(evidence: &str, source: Source) -> RequirementResult {
+        RequirementResult {
+            is_unproven: true,
+            open_sources: vec![source],
+            ..RequirementResult::new(Status::Met, evidence)
+        }
     }
 
     /// States what the result for a limit rests on, if the runs from `source` alone do not justify it.
@@ -58,7 +65,7 @@ impl Finding {
         Limit { figure, value, .. }: Limit,
         situation: Option<&Situation>,
         source: Source,
-    ) -> Finding {
+    ) -> RequirementResult {
         if self.status != Status::Met {
             return self;
         }
@@ -79,7 +86,7 @@ impl Finding {
         // If every side of a partition acknowledges writes, a write can be in only one region when that region fails.
         let writes_alone = card.partition.is_some_and(|partition| partition.writes == Side::All);
         if *figure == RPO && writes_alone && !card.is_linearizable() {
-            return Finding::only_observed(terms::NONE_SEEN, source);
+            return RequirementResult::only_observed(terms::NONE_SEEN, source);
         }
         // The RPO without a situation is that of a lost region.
         let situation = situation.or((*figure == RPO).then_some(&Situation::RegionLoss));
@@ -87,13 +94,13 @@ impl Finding {
     }
 }
 
-pub(super) fn evaluate_aliases(card: &Scorecard) -> Option<Finding> {
+pub(super) fn evaluate_aliases(card: &Scorecard) -> Option<RequirementResult> {
     if card.missing_features.contains(&Offer::Claim) {
-        return Some(Finding::missed(terms::duplicate_aliases(card).text));
+        return Some(RequirementResult::missed(terms::duplicate_aliases(card).text));
     }
     card.value(&DUPLICATE_ALIASES)?;
 
-    let finding = Finding::met_unless(!card.duplicate_aliases.causes.is_empty(), "given twice");
+    let finding = RequirementResult::met_unless(!card.duplicate_aliases.causes.is_empty(), "given twice");
     Some(finding.with_basis(card, Property::UniqueAliases, None, Source::Faults))
 }
 
@@ -110,7 +117,7 @@ fn status_of(figure: &Figure, estimate: Estimate, limit: f64) -> Status {
     }
 }
 
-pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64) -> Finding {
+pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64) -> RequirementResult {
     let value = format_estimate(figure, estimate);
     let status = status_of(figure, estimate, limit);
     if status != Status::TooClose {
@@ -126,25 +133,28 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
             (_, true) => format!("≤ {}", format_value(figure, estimate.high)),
             _ => value,
         };
-        return Finding {
+        return RequirementResult {
             open_sources: Vec::from_iter(is_open.then_some(figure.source)),
-            ..Finding::new(status, evidence)
+            ..RequirementResult::new(status, evidence)
         };
     }
     // No number of runs can settle a time that outlasts the measurement.
     if estimate.value.is_infinite() && figure.scope != Scope::Clients {
-        return Finding::new(Status::TooClose, value);
+        return RequirementResult::new(Status::TooClose, value);
     }
     let evidence = if estimate.high.is_infinite() {
         format!("≥ {}", format_value(figure, estimate.at_least))
     } else {
         format_interval(figure, estimate)
     };
-    Finding { open_sources: vec![figure.source], ..Finding::new(Status::TooClose, evidence) }
+    RequirementResult { open_sources: vec![figure.source], ..RequirementResult::new(Status::TooClose, evidence) }
 }
 
 /// Returns `None` if the figure was not measured.
-pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, value }: Limit) -> Option<Finding> {
+pub(super) fn evaluate_limit(
+    card: &Scorecard,
+    limit @ Limit { figure, region, value }: Limit,
+) -> Option<RequirementResult> {
     if *figure == LOST_WRITES {
         return evaluate_lost_writes(card, limit);
     }
@@ -158,10 +168,10 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
     let is_met = finding.status == Status::Met;
     let is_stale_in_other_runs = estimate.value <= 0.0 && !card.stale_reads.causes.is_empty();
     if *figure == STALE_READS && is_met && is_stale_in_other_runs {
-        return Some(Finding::met_unless(value <= 0.0, terms::stale_reads(card).text));
+        return Some(RequirementResult::met_unless(value <= 0.0, terms::stale_reads(card).text));
     }
     if *figure == MISSED_OWN_WRITES && is_met && value <= 0.0 && card.misses_own_writes {
-        return Some(Finding::missed("with jitter or faults"));
+        return Some(RequirementResult::missed("with jitter or faults"));
     }
     if figure.scope == Scope::Clients {
         finding = with_latency_assumptions(finding, card, figure, estimate.value - value);
@@ -181,7 +191,11 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
 }
 
 /// Adds the latency of a redirect to a limit on plain reads, if only the count of the click exceeds the limit.
-fn with_click(mut finding: Finding, card: &Scorecard, Limit { figure, region, value }: Limit) -> Finding {
+fn with_click(
+    mut finding: RequirementResult,
+    card: &Scorecard,
+    Limit { figure, region, value }: Limit,
+) -> RequirementResult {
     let redirect = match *figure {
         READ_P50 => card.estimate(&REDIRECT_P50, region),
         READ_P99 => card.estimate(&REDIRECT_P99, region),
@@ -194,7 +208,12 @@ fn with_click(mut finding: Finding, card: &Scorecard, Limit { figure, region, va
 }
 
 /// `excess_ms` is the distance of the latency above its limit.
-fn with_latency_assumptions(mut finding: Finding, card: &Scorecard, figure: &Figure, excess_ms: f64) -> Finding {
+fn with_latency_assumptions(
+    mut finding: RequirementResult,
+    card: &Scorecard,
+    figure: &Figure,
+    excess_ms: f64,
+) -> RequirementResult {
     // A read that is faster than a write waits for no sync.
     let medians = card.value(&READ_P50).zip(card.value(&WRITE_P50));
     let are_reads_faster = medians.is_some_and(|(read_ms, write_ms)| read_ms < write_ms - DEFAULT_SYNC_MS / 2.0);
@@ -217,26 +236,26 @@ fn with_latency_assumptions(mut finding: Finding, card: &Scorecard, figure: &Fig
     finding
 }
 
-fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<Finding> {
+fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<RequirementResult> {
     // The lasting loss of hosts counts only if the study requires a design to survive it.
     let is_lost = card.lost_writes.causes.iter().any(|cause| ![Cause::HostLoss, Cause::RegionLoss].contains(cause));
     if limit.value <= 0.0 && is_lost {
-        return Some(Finding::missed(terms::lost_writes(card).text));
+        return Some(RequirementResult::missed(terms::lost_writes(card).text));
     }
 
     let estimate = card.estimate(&LOST_WRITES, None)?;
     if limit.value > 0.0 {
         return Some(compare_with_limit(&LOST_WRITES, estimate, limit.value));
     }
-    let finding = Finding::new(Status::Met, "").with_grounds(card, limit, None, Source::Faults);
+    let finding = RequirementResult::new(Status::Met, "").with_grounds(card, limit, None, Source::Faults);
     Some(match terms::describe_lasting_loss(card) {
         Some(failure) => finding.with_condition(&format!("unless {failure}")),
         None => finding,
     })
 }
 
-pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<Finding> {
-    let observed = |evidence| Finding::only_observed(evidence, Source::Faults);
+pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<RequirementResult> {
+    let observed = |evidence| RequirementResult::only_observed(evidence, Source::Faults);
     let text = terms::guarantee(card).text;
     let (name, needs_clocks) = match &card.guarantee {
         Guarantee::Unchecked => return None,
@@ -247,21 +266,21 @@ pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<
             return Some(observed("eventual in these runs"));
         }
         Guarantee::Holds { name, excluded_faults, needs_clocks } if excluded_faults.is_empty() => (name, *needs_clocks),
-        _ => return Some(Finding::missed(text)),
+        _ => return Some(RequirementResult::missed(text)),
     };
     let (_, level) = LEVELS.iter().find(|(level_name, _)| level_name == name)?;
     // Neither of causal and timeline consistency implies the other.
     let is_implied =
         *level == required || required == Level::Eventual || *level <= Level::Sequential && *level < required;
     if !is_implied {
-        return Some(Finding::missed(name));
+        return Some(RequirementResult::missed(name));
     }
     // No real clocks are close enough to order two updates that follow each other.
     let fails_with_skew = card.lost_writes.has(Cause::ClockSkew) || card.stale_reads.has(Cause::ClockSkew);
     if needs_clocks && fails_with_skew && required != Level::Eventual {
-        return Some(Finding::missed(format!("only {}", terms::IF_CLOCKS_AGREE)));
+        return Some(RequirementResult::missed(format!("only {}", terms::IF_CLOCKS_AGREE)));
     }
     let assumption = needs_clocks.then(|| Assumption::Condition(terms::IF_CLOCKS_AGREE.to_owned()));
     let open_sources = Vec::from_iter((card.is_real || !card.is_linearizable()).then_some(Source::Faults));
-    Some(Finding { assumption, open_sources, ..Finding::new(Status::Met, text) })
+    Some(RequirementResult { assumption, open_sources, ..RequirementResult::new(Status::Met, text) })
 }

@@ -1,7 +1,7 @@
 //! Evaluates requirements against a design's table of situations.
 
 use super::evaluation::{compare_with_limit, evaluate_limit};
-use super::finding::{Assumption, Finding, Status};
+use super::finding::{Assumption, RequirementResult, Status};
 use super::requirement::Limit;
 use crate::inputs::Situation;
 use crate::table::Scorecard;
@@ -15,19 +15,19 @@ use crate::wording::figure_text::{format_estimate, format_value};
 use crate::wording::terms;
 
 /// Evaluates a limit that names its situation. Races and clocks can lose a write in any situation.
-pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
+pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<RequirementResult> {
     let finding = evaluate_during(card, situation, limit)?;
     let promises_no_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && finding.status == Status::Met;
 
     Some(match promises_no_loss {
-        true if card.lost_writes.has(Cause::Race) => Finding::missed("if requests race"),
+        true if card.lost_writes.has(Cause::Race) => RequirementResult::missed("if requests race"),
         true if card.lost_writes.has(Cause::ClockSkew) => finding.with_condition(terms::IF_CLOCKS_AGREE),
         _ => finding,
     })
 }
 
 /// Evaluates a limit in one situation. Returns `None` if the figure was not measured there.
-fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
+fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<RequirementResult> {
     let Limit { figure, region, value } = limit;
     let row = card.during(situation)?;
 
@@ -40,14 +40,14 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
     if let Some((sightings, text)) = sightings.filter(|_| value <= 0.0)
         && sightings.occurs_with(Cause::of_situation(situation))
     {
-        return Some(Finding::missed(text));
+        return Some(RequirementResult::missed(text));
     }
 
     let estimate = row.estimate(figure, region)?;
     // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
     let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
     if is_unbounded && *situation == Situation::Partition && [RPO, STALE_AGE].contains(figure) {
-        return Some(Finding::missed("unbounded"));
+        return Some(RequirementResult::missed("unbounded"));
     }
 
     let mut finding = compare_with_limit(figure, estimate, value);
@@ -67,7 +67,7 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
 
 /// Evaluates a limit that names no situation. A limit on lost data must also hold in the `required` situations. Other
 /// limits need not, but the result shows where they do not.
-pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<Finding> {
+pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<RequirementResult> {
     let mut finding = evaluate_limit(card, limit)?;
     if ![RPO, LOST_WRITES].contains(limit.figure) {
         return Some(with_exceeded_limit(finding, card, limit, required));
@@ -77,7 +77,7 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Si
     let forbids_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
     if let Some(region) = terms::regions_with_data_loss(card).filter(|_| forbids_loss && finding.status == Status::Met)
     {
-        return Some(Finding::missed(format!("if {region} fails")));
+        return Some(RequirementResult::missed(format!("if {region} fails")));
     }
 
     let mut highest = card.estimate(limit.figure, limit.region).map(|estimate| estimate.value);
@@ -104,7 +104,12 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Si
 }
 
 /// Adds the worst of `situations` to a limit that is met, if the figure exceeds the limit there.
-fn with_exceeded_limit(mut finding: Finding, card: &Scorecard, limit: Limit, situations: &[Situation]) -> Finding {
+fn with_exceeded_limit(
+    mut finding: RequirementResult,
+    card: &Scorecard,
+    limit: Limit,
+    situations: &[Situation],
+) -> RequirementResult {
     let figure = match *limit.figure {
         RTO => &DOWNTIME,
         FRESH_AFTER => &STALE_AGE,
@@ -129,14 +134,14 @@ fn with_exceeded_limit(mut finding: Finding, card: &Scorecard, limit: Limit, sit
 }
 
 /// Returns `None` if the situation was not measured.
-pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Option<Finding> {
+pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Option<RequirementResult> {
     match situation {
         Situation::NodeLoss | Situation::TwoNodeLoss | Situation::RegionLoss => {
             let row = card.during(situation)?;
-            Some(Finding::met_unless(row.value(&DOWNTIME)?.is_infinite(), terms::outcome(card, row).text))
+            Some(RequirementResult::met_unless(row.value(&DOWNTIME)?.is_infinite(), terms::outcome(card, row).text))
         }
         Situation::Partition => {
-            Some(Finding::met_unless(card.partition?.worst() > Side::Majority, terms::partition(card).text))
+            Some(RequirementResult::met_unless(card.partition?.worst() > Side::Majority, terms::partition(card).text))
         }
         Situation::PowerLoss => {
             evaluate_during(card, situation, Limit { figure: &LOST_WRITES, region: None, value: 0.0 })
@@ -145,24 +150,24 @@ pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Opti
             let row = card.during(situation)?;
             let share = row.served()?;
             let evidence = format!("{} served", format_value(&READS_SERVED, share));
-            Some(Finding {
+            Some(RequirementResult {
                 open_sources: vec![row.source(&READS_SERVED)],
-                ..Finding::met_unless(share < AVAILABLE_SHARE, evidence)
+                ..RequirementResult::met_unless(share < AVAILABLE_SHARE, evidence)
             })
         }
     }
 }
 
 /// Evaluates whether the other regions are served while any one region is cut off, even if it has the majority.
-pub(super) fn evaluate_isolation(card: &Scorecard) -> Option<Finding> {
+pub(super) fn evaluate_isolation(card: &Scorecard) -> Option<RequirementResult> {
     let share_of = |region| {
         let shares = [READS_ELSEWHERE, WRITES_ELSEWHERE].map(|figure| card.estimate(&figure, Some(region)));
         Some((region, shares.into_iter().flatten().map(|share| share.value).reduce(f64::min)?))
     };
     let (region, share) = (0..card.regions.len()).filter_map(share_of).min_by(|a, b| a.1.total_cmp(&b.1))?;
     Some(if share < AVAILABLE_SHARE {
-        Finding::missed(format!("others need {}", card.regions[region]))
+        RequirementResult::missed(format!("others need {}", card.regions[region]))
     } else {
-        Finding::new(Status::Met, "others are served")
+        RequirementResult::new(Status::Met, "others are served")
     })
 }

@@ -38,7 +38,7 @@ pub(super) enum Assumption {
 /// The result of one requirement for one design.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
-pub struct Finding {
+pub struct RequirementResult {
     /// The requirement as the study states it.
     pub requirement: String,
     /// Whether the design meets the requirement.
@@ -58,10 +58,10 @@ pub struct Finding {
     pub(super) exceeded_in: Option<Situation>,
 }
 
-impl Finding {
+impl RequirementResult {
     /// Creates a result without the text of its requirement, which the decision adds.
-    pub(super) fn new(status: Status, evidence: impl Into<String>) -> Finding {
-        Finding {
+    pub(super) fn new(status: Status, evidence: impl Into<String>) -> RequirementResult {
+        RequirementResult {
             requirement: String::new(),
             status,
             evidence: evidence.into(),
@@ -72,11 +72,11 @@ impl Finding {
         }
     }
 
-    pub(super) fn missed(evidence: impl Into<String>) -> Finding {
-        Finding::new(Status::Missed, evidence)
+    pub(super) fn missed(evidence: impl Into<String>) -> RequirementResult {
+        RequirementResult::new(Status::Missed, evidence)
     }
 
-    pub(super) fn met_unless(is_missed: bool, evidence: impl Into<String>) -> Finding {
-        Finding::new(if is_missed { Status::Missed } else { Status::Met }, evidence)
+    pub(super) fn met_unless(is_missed: bool, evidence: impl Into<String>) -> RequirementResult {
+        RequirementResult::new(if is_missed { Status::Missed } else { Status::Met }, evidence)
     }
 }

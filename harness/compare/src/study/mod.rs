@@ -38,7 +38,7 @@ pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_
 pub use decision::{Decision, decide, exit_code};
 use entry::{Entry, Mistake};
 pub use evidence::Investigation;
-pub use finding::{Finding, Status};
+pub use finding::{RequirementResult, Status};
 pub use recommendation::recommend;
 pub use repair::find_repair;
 pub use requirement::Requirement;

@@ -12,7 +12,7 @@ use super::finding::Status;
 use super::ranking::rank;
 use super::requirement::Requirement;
 use crate::experiment::{Experiment, MeasureError};
-use crate::inputs::{ComparedSystem, Settings};
+use crate::inputs::{ComparedSystem, ComparisonSettings};
 use crate::plans::{Run, Scenario};
 use crate::table::{Profile, Scorecard};
 
@@ -27,7 +27,7 @@ const DURATION_STEP: u32 = 5;
 pub fn find_repair(
     profiles: &[Profile],
     decisions: &mut [Decision],
-    settings: &Settings,
+    settings: &ComparisonSettings,
     requirements: &[Requirement],
     jobs: &Jobs<'_>,
 ) -> Result<(), JobsError<MeasureError>> {

@@ -56,7 +56,7 @@ pub(crate) enum Source {
     HostFailovers,
     /// The failures of whole regions that paused the service or lost writes.
     RegionFailovers,
-    /// The runs of the situation at this position of `Settings::all_situations`.
+    /// The runs of the situation at this position of `ComparisonSettings::all_situations`.
     Situation(usize),
     /// The same runs, for a figure that is a worst case.
     WorstOfSituation(usize),

@@ -9,7 +9,7 @@ use netsplit_runtime::system::Level;
 
 use super::sightings::Sightings;
 use crate::inputs::regions::Placement;
-use crate::inputs::{ComparedSystem, Settings};
+use crate::inputs::{ComparedSystem, ComparisonSettings};
 use crate::judge::Overall;
 use crate::metrics::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::{CheckedClaim, Observed, level_name};
@@ -23,7 +23,7 @@ use crate::statistics::{Estimate, Ratio, Share};
 pub struct Profile {
     /// The system that was measured.
     pub compared_system: ComparedSystem,
-    pub(crate) settings: Settings,
+    pub(crate) settings: ComparisonSettings,
     /// The workload of the situations.
     pub(crate) workload: &'static str,
     /// The number of nodes that serve clients.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::judge::claims::actual_claims;
-use netsplit_core::settings::{Setting, Settings};
+use netsplit_core::settings::{Setting, VariantSettings};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 
@@ -140,7 +140,7 @@ impl Scorecard {
         Scorecard {
             label: profile.label().to_owned(),
             system: compared_system.system.name,
-            settings: Settings::new(&compared_system.registry, compared_system.system.name, profile.nodes)
+            settings: VariantSettings::new(&compared_system.registry, compared_system.system.name, profile.nodes)
                 .map(|settings| settings.values)
                 .unwrap_or_default(),
             service: profile.service(),

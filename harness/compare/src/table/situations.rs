@@ -26,7 +26,7 @@ pub(crate) type Kinds = fn(RequestKind) -> bool;
 #[derive(Clone, Debug)]
 pub(crate) struct SituationRow {
     pub(crate) situation: Situation,
-    /// The position in `Settings::all_situations`.
+    /// The position in `ComparisonSettings::all_situations`.
     pub(crate) index: usize,
     /// Each measured figure, by its key and its region.
     pub(crate) estimates: BTreeMap<(&'static str, Option<usize>), Estimate>,

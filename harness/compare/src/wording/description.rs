@@ -1,7 +1,7 @@
 //! Describes the conditions of a comparison, which a reader needs and which two comparisons must share.
 
 use crate::inputs::regions::{Jitter, Regions};
-use crate::inputs::{Settings, Traffic};
+use crate::inputs::{ComparisonSettings, Traffic};
 use crate::report::formatting::{format_count, format_duration, format_list};
 
 /// The limits of the simulation, which every study states.
@@ -9,7 +9,7 @@ pub(crate) const LIMITS: &str = "Time is simulated. CPU, bandwidth and throughpu
     modeled, so latency does not grow with the load.";
 
 /// Returns sentences about the network, the workload and the faults. The number of seeds is not a condition.
-pub(crate) fn describe_conditions(settings: &Settings) -> Vec<String> {
+pub(crate) fn describe_conditions(settings: &ComparisonSettings) -> Vec<String> {
     let mut sentences = describe_hosts(settings);
     sentences
         .extend(settings.traffic.map(|traffic| format!("Without faults, clients send {}.", describe_traffic(traffic))));
@@ -23,11 +23,11 @@ pub(crate) fn describe_conditions(settings: &Settings) -> Vec<String> {
 }
 
 /// Returns sentences about the hosts, the network and the disks.
-pub(crate) fn describe_deployment(settings: &Settings) -> Vec<String> {
+pub(crate) fn describe_deployment(settings: &ComparisonSettings) -> Vec<String> {
     describe_hosts(settings).into_iter().chain(describe_disks(settings)).collect()
 }
 
-pub(crate) fn describe_workload(settings: &Settings) -> String {
+pub(crate) fn describe_workload(settings: &ComparisonSettings) -> String {
     match settings.traffic {
         Some(traffic) => format!("Clients send {}.", describe_traffic(traffic)),
         None => "Clients send the standard mix, in which requests often conflict.".to_owned(),
@@ -44,11 +44,11 @@ fn describe_traffic(traffic: Traffic) -> String {
     )
 }
 
-fn describe_disks(settings: &Settings) -> Option<String> {
+fn describe_disks(settings: &ComparisonSettings) -> Option<String> {
     settings.sync_ms().map(|ms| format!("A disk sync takes {ms} ms."))
 }
 
-fn describe_hosts(settings: &Settings) -> Vec<String> {
+fn describe_hosts(settings: &ComparisonSettings) -> Vec<String> {
     let mut sentences = match &settings.regions {
         Some(regions) => describe_regions(regions),
         None => vec![format!("A message takes {} one way.", settings.latency)],

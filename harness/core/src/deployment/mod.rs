@@ -17,7 +17,7 @@ pub(crate) use self::node_kind::LOCAL_REQUEST_TIMEOUT;
 pub use self::node_kind::{ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, OuterPhases, Timing};
 pub use self::protocols::{CallAttempt, MessageProtocol, RunSelection, Server};
 pub use self::rust_nodes::RustNodes;
-pub use self::settings::Settings;
+pub use self::settings::NodeSettings;
 use crate::config::ProgramCluster;
 use crate::config::plugin::program_plugin;
 

@@ -7,7 +7,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 
-use super::{MessageProtocol, Server, Settings};
+use super::{MessageProtocol, NodeSettings, Server};
 use crate::recording::error_kinds::ErrorKinds;
 
 /// The default length of a simulation step, in milliseconds.
@@ -16,7 +16,7 @@ pub const DEFAULT_TICK_MS: u64 = 5;
 /// The facts about one kind of node from which a plan is built.
 pub trait NodeKind {
     /// Returns the properties in which the kinds of node differ.
-    fn settings(&self) -> Settings;
+    fn settings(&self) -> NodeSettings;
 
     /// Validates the nodes' config. Returns an error message if the config is invalid.
     fn validation_error(&self) -> Option<String> {

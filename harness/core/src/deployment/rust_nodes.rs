@@ -7,7 +7,7 @@ use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::net::Net;
 use netsplit_workloads::{Client, Workload};
 
-use super::{ClientRun, DEFAULT_TICK_MS, NodeKind, Settings, Timing};
+use super::{ClientRun, DEFAULT_TICK_MS, NodeKind, NodeSettings, Timing};
 
 /// The time allowed for the setup phase, if the run has a setup phase.
 const SETUP_DURATION: Duration = Duration::from_secs(3);
@@ -16,8 +16,8 @@ const SETUP_DURATION: Duration = Duration::from_secs(3);
 pub struct RustNodes;
 
 impl NodeKind for RustNodes {
-    fn settings(&self) -> Settings {
-        Settings::RUST_NODES
+    fn settings(&self) -> NodeSettings {
+        NodeSettings::RUST_NODES
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {

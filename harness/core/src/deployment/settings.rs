@@ -8,7 +8,7 @@ use netsplit_nemesis::Nemesis;
 /// specific kind.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "the properties are independent of each other")]
-pub struct Settings {
+pub struct NodeSettings {
     /// The default number of nodes that receive client requests.
     pub default_nodes: usize,
     /// Nemeses that replace the registered nemeses of the same name.
@@ -55,9 +55,9 @@ pub struct Settings {
     pub requires_effective_fault: bool,
 }
 
-impl Settings {
+impl NodeSettings {
     /// The settings of Rust nodes inside the simulation.
-    pub const RUST_NODES: Settings = Settings {
+    pub const RUST_NODES: NodeSettings = NodeSettings {
         default_nodes: 5,
         nemesis_overrides: &[],
         fault_gap_permille: 1000,

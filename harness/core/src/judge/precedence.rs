@@ -65,7 +65,7 @@ pub enum Source {
 
 /// Something that a source has found.
 #[derive(Clone, Debug)]
-pub enum Finding {
+pub enum Detection {
     /// The result of a checker, which may be a pass.
     Result(CheckerResult),
     /// A node missed its final reads.
@@ -83,7 +83,7 @@ pub enum Finding {
 /// Computes the findings of one run.
 pub trait Sources {
     /// Returns what `source` finds. A source that does not apply to the run finds nothing.
-    fn find(&self, source: Source) -> Vec<Finding>;
+    fn find(&self, source: Source) -> Vec<Detection>;
 }
 
 /// A source, and the groups of earlier sources that hide it.
@@ -140,8 +140,8 @@ pub(super) fn judge(sources: &dyn Sources) -> Judgment {
     combine(collect(|source| sources.find(source)).into_iter().map(|(_, finding)| finding))
 }
 
-fn collect(find: impl Fn(Source) -> Vec<Finding>) -> Vec<(Source, Finding)> {
-    let mut findings: Vec<(Source, Finding)> = Vec::new();
+fn collect(find: impl Fn(Source) -> Vec<Detection>) -> Vec<(Source, Detection)> {
+    let mut findings: Vec<(Source, Detection)> = Vec::new();
     for Row(source, hidden_by) in TABLE {
         let hides =
             |earlier: &Source| UNFAITHFUL.contains(earlier) || hidden_by.iter().any(|group| group.contains(earlier));
@@ -153,14 +153,14 @@ fn collect(find: impl Fn(Source) -> Vec<Finding>) -> Vec<(Source, Finding)> {
 }
 
 /// Returns the most severe verdict, with the first reason for which a pass would be inconclusive.
-pub(super) fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
+pub(super) fn combine(findings: impl Iterator<Item = Detection>) -> Judgment {
     let mut judgment = Judgment { overall: Overall::Valid, verdicts: Vec::new(), stuck: Vec::new(), vacuous: None };
     let mut is_decidable = true;
     let mut first_reason = None;
     for finding in findings {
-        is_decidable &= !matches!(finding, Finding::Misconfigured(_) | Finding::NeverWorked(_));
+        is_decidable &= !matches!(finding, Detection::Misconfigured(_) | Detection::NeverWorked(_));
         let (overall, reason) = match finding {
-            Finding::Result(result) => {
+            Detection::Result(result) => {
                 let effect = match &result.verdict {
                     Verdict::Valid { vacuous: Some(reason) } => {
                         (Overall::Vacuous, Some(format!("{}: {reason}", result.checker)))
@@ -171,17 +171,17 @@ pub(super) fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
                 judgment.verdicts.push(result);
                 effect
             }
-            Finding::Stuck(node) => {
+            Detection::Stuck(node) => {
                 judgment.stuck.push(node);
                 (Overall::Liveness, None)
             }
-            Finding::Misconfigured(reason) => {
+            Detection::Misconfigured(reason) => {
                 let verdict = Verdict::vacuous(&reason);
                 judgment.verdicts.push(CheckerResult { checker: SETUP_CHECKER.into(), verdict });
                 (Overall::Vacuous, Some(reason))
             }
-            Finding::NeverWorked(reason) | Finding::Vacuous(reason) => (Overall::Vacuous, Some(reason)),
-            Finding::Doubt(reason) => {
+            Detection::NeverWorked(reason) | Detection::Vacuous(reason) => (Overall::Vacuous, Some(reason)),
+            Detection::Doubt(reason) => {
                 first_reason.get_or_insert(reason);
                 continue;
             }
@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     fn visible(reporting: &[Source]) -> Vec<Source> {
-        let find = |source| Vec::from_iter(reporting.contains(&source).then(|| Finding::Doubt(String::new())));
+        let find = |source| Vec::from_iter(reporting.contains(&source).then(|| Detection::Doubt(String::new())));
         collect(find).into_iter().map(|(source, _)| source).collect()
     }
 
@@ -237,15 +237,15 @@ mod tests {
 
     #[test]
     fn the_most_severe_finding_wins_and_a_doubt_affects_only_a_pass() {
-        let result = |verdict| Finding::Result(CheckerResult { checker: "c".into(), verdict });
+        let result = |verdict| Detection::Result(CheckerResult { checker: "c".into(), verdict });
         let undecided = || result(Verdict::Unknown(Cause::Undecided(String::new())));
-        let doubt = || Finding::Doubt("doubt".into());
+        let doubt = || Detection::Doubt("doubt".into());
         for (findings, overall, reason) in [
             ([result(Verdict::Valid { vacuous: None }), doubt()], Overall::Vacuous, Some("doubt")),
-            ([doubt(), Finding::Vacuous("idle".into())], Overall::Vacuous, Some("doubt")),
+            ([doubt(), Detection::Vacuous("idle".into())], Overall::Vacuous, Some("doubt")),
             ([doubt(), result(Verdict::Invalid(Vec::new()))], Overall::Invalid, None),
-            ([undecided(), Finding::Vacuous("idle".into())], Overall::Unknown, Some("idle")),
-            ([Finding::NeverWorked("silent".into()), undecided()], Overall::Vacuous, Some("silent")),
+            ([undecided(), Detection::Vacuous("idle".into())], Overall::Unknown, Some("idle")),
+            ([Detection::NeverWorked("silent".into()), undecided()], Overall::Vacuous, Some("silent")),
         ] {
             let judgment = combine(findings.into_iter());
             assert_eq!((judgment.overall, judgment.vacuous.as_deref()), (overall, reason));

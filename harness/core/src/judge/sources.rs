@@ -4,7 +4,7 @@ use netsplit_checker::{Cause, Evidence, Operation, Verdict};
 
 use super::availability::MainPhase;
 use super::decide::Outcome;
-use super::precedence::{Finding, Source, Sources};
+use super::precedence::{Detection, Source, Sources};
 use super::{CheckerResult, Effect, Run, SETUP_CHECKER, invariants, unanswered};
 use crate::model::Model;
 use crate::plan::case::Case;
@@ -26,15 +26,15 @@ pub struct CommonSources<'r> {
     /// The operations of the main phase.
     pub main_phase: &'r MainPhase<'r>,
     pub(super) fault_effects: &'r [Effect],
-    pub(super) missing_evidence: Option<Finding>,
+    pub(super) missing_evidence: Option<Detection>,
 }
 
 impl Sources for CommonSources<'_> {
-    fn find(&self, source: Source) -> Vec<Finding> {
+    fn find(&self, source: Source) -> Vec<Detection> {
         let CommonSources { case, recording, operations, main_phase, fault_effects, .. } = self;
         match source {
             Source::UnsupportedCommands => self.unsupported_commands(),
-            Source::StuckNodes => recording.stuck.iter().cloned().map(Finding::Stuck).collect(),
+            Source::StuckNodes => recording.stuck.iter().cloned().map(Detection::Stuck).collect(),
             Source::Consistency => results(self.checker_results.clone()),
             Source::EarlyEnd => {
                 let verdict = recording.panicked.as_ref().map(early_end_verdict);
@@ -50,7 +50,7 @@ impl Sources for CommonSources<'_> {
                 Vec::new()
             }
             Source::IdleFaults => {
-                vec![Finding::Vacuous("none of the planned faults affected a message or an operation".to_owned())]
+                vec![Detection::Vacuous("none of the planned faults affected a message or an operation".to_owned())]
             }
             Source::MissingEvidence => Vec::from_iter(self.missing_evidence.clone()),
             // The other sources apply only to real programs.
@@ -61,7 +61,7 @@ impl Sources for CommonSources<'_> {
 
 impl CommonSources<'_> {
     /// Such a run is undecided instead of vacuous, because a Rust test ignores a vacuous run if another seed passes.
-    fn unsupported_commands(&self) -> Vec<Finding> {
+    fn unsupported_commands(&self) -> Vec<Detection> {
         let commands = &self.recording.contents.annotations.unsupported_redis_commands;
         if commands.is_empty() {
             return Vec::new();
@@ -79,16 +79,16 @@ impl CommonSources<'_> {
 }
 
 /// Returns the reason if the run is inconclusive even if all of its checkers pass.
-pub(super) fn missing_evidence(run: &Run<'_>) -> Option<Finding> {
+pub(super) fn missing_evidence(run: &Run<'_>) -> Option<Detection> {
     match run.decide(run.contract.model, &Verdict::VALID).outcome {
-        Outcome::WithoutEvidence(reason) => Some(Finding::Doubt(reason)),
+        Outcome::WithoutEvidence(reason) => Some(Detection::Doubt(reason)),
         _ => None,
     }
 }
 
 /// Wraps each result as a finding.
-pub fn results(results: impl IntoIterator<Item = CheckerResult>) -> Vec<Finding> {
-    results.into_iter().map(Finding::Result).collect()
+pub fn results(results: impl IntoIterator<Item = CheckerResult>) -> Vec<Detection> {
+    results.into_iter().map(Detection::Result).collect()
 }
 
 /// Returns the verdict for a run that ended early. A panic or an exceeded limit is a finding, and an aborted run is

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::assessment::{Assessment, Assessor};
 use super::availability::find_missing_writes;
 use super::contract::Contract;
-use super::precedence::{self, Finding, Judgment};
+use super::precedence::{self, Detection, Judgment};
 use super::{CheckerResult, Overall, Results, Run, sources};
 use crate::model::Model;
 use crate::plan::Config;
@@ -170,7 +170,7 @@ impl StoredRun {
         let mut checks = run.checks_of(run.contract.model);
         configure(&mut checks.checkers);
 
-        let findings = run.check_with(&checks).verdicts.into_iter().map(Finding::Result);
+        let findings = run.check_with(&checks).verdicts.into_iter().map(Detection::Result);
         let Judgment { overall, verdicts, vacuous, .. } =
             precedence::combine(findings.chain(sources::missing_evidence(&run)));
 

@@ -29,7 +29,7 @@ use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
 use crate::config::ProgramCluster;
-use crate::deployment::{Deployment, Settings};
+use crate::deployment::{Deployment, NodeSettings};
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 use crate::system_name::SystemName;
@@ -96,7 +96,7 @@ impl Default for Config {
             system: "redis".into(),
             workload: "register".into(),
             nemesis: "partition,crash".into(),
-            nodes: Settings::RUST_NODES.default_nodes,
+            nodes: NodeSettings::RUST_NODES.default_nodes,
             clients: 10,
             time_limit: Duration::from_secs(30),
             rate: 70,
@@ -375,7 +375,7 @@ impl Plan {
 
     /// Returns the properties of the plan's nodes.
     #[doc(hidden)]
-    pub fn settings(&self) -> Settings {
+    pub fn settings(&self) -> NodeSettings {
         self.deployment().node_kind().settings()
     }
 

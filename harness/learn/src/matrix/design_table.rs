@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::specification::cell::RunSize;
 use netsplit_compare::experiment::{Experiment, MeasureError};
-use netsplit_compare::inputs::{ComparedSystem, Settings};
+use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
 use netsplit_compare::side_by_side::{Summary, overview};
 use netsplit_compare::study::Investigation;
 use netsplit_compare::table::Scorecard;
@@ -161,8 +161,8 @@ fn measure(
     jobs: &Jobs<'_>,
 ) -> Result<Scorecard, JobsError<MeasureError>> {
     let RunSize { nodes, latency, .. } = scope.size;
-    let nemeses = Settings::DEFAULT_NEMESES.map(str::to_owned).into();
-    let settings = Settings { nemeses, nodes: Some(nodes), latency, ..Settings::default() };
+    let nemeses = ComparisonSettings::DEFAULT_NEMESES.map(str::to_owned).into();
+    let settings = ComparisonSettings { nemeses, nodes: Some(nodes), latency, ..ComparisonSettings::default() };
 
     let label =
         design_of(system).map_or_else(|| system.name.to_owned(), |design| format!("{} ({})", design.name, system.name));

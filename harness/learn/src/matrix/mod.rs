@@ -44,7 +44,7 @@ pub mod cell {
 
 use std::time::Duration;
 
-use netsplit_compare::inputs::{ComparedSystem, Settings};
+use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
 use netsplit_compare::plans::Run;
 use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::retarget::RETARGET;
@@ -189,7 +189,13 @@ impl Scope {
     ) -> Result<ServiceStats, SweepError> {
         let RunSize { nodes, length_ms, latency, .. } = self.size;
         let duration = Duration::from_millis(length_ms);
-        let settings = Settings { seeds: self.seeds, duration, nodes: Some(nodes), latency, ..Settings::default() };
+        let settings = ComparisonSettings {
+            seeds: self.seeds,
+            duration,
+            nodes: Some(nodes),
+            latency,
+            ..ComparisonSettings::default()
+        };
 
         let case = Run::under_first_nemesis(nemesis, RETARGET.name, seed).plan(shortener, &settings)?;
         Ok(ServiceStats::from_run(&case, &simulate::run(&case)?))

@@ -52,7 +52,13 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
     let registry = Registry::builtin();
     let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
     let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
-    let settings = Settings { nemeses, seeds: 2, duration, latency: RunSize::default().latency, ..Settings::default() };
+    let settings = ComparisonSettings {
+        nemeses,
+        seeds: 2,
+        duration,
+        latency: RunSize::default().latency,
+        ..ComparisonSettings::default()
+    };
     let has_random_faults = |run: &Run| matches!(run.scenario, Scenario::Situation(Situation::Nemesis(_), _));
     let experiment = Experiment::plan(0, system, &settings).unwrap().filter(has_random_faults);
     let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();

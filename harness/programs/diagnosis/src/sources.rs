@@ -3,8 +3,8 @@
 use netsplit_checker::Verdict;
 use netsplit_core::config::application::action_record::is_response;
 use netsplit_core::config::drills;
-use netsplit_core::deployment::Settings;
-use netsplit_core::judge::precedence::{Finding, Source, Sources};
+use netsplit_core::deployment::NodeSettings;
+use netsplit_core::judge::precedence::{Detection, Source, Sources};
 use netsplit_core::judge::sources::{CommonSources, EXIT_CHECKER, results};
 use netsplit_core::judge::{CheckerResult, HistoryChecks, Run};
 use netsplit_core::model::Model;
@@ -42,27 +42,29 @@ pub struct ProgramSources<'r> {
     common: CommonSources<'r>,
     case: &'r Case,
     recording: &'r Recording,
-    settings: Settings,
+    settings: NodeSettings,
     crash_loops: Vec<NodeFailure>,
     actions: Option<ActionOutcomes<'r>>,
     recovery: Option<RecoveryAnalysis<'r>>,
 }
 
 impl Sources for ProgramSources<'_> {
-    fn find(&self, source: Source) -> Vec<Finding> {
+    fn find(&self, source: Source) -> Vec<Detection> {
         let ProgramSources { case, recording, ref actions, .. } = *self;
         let operations = self.common.operations;
         let mut findings = match source {
             Source::FatalProtocolError => results(fatal_protocol_error(case, recording)),
             Source::ProtocolErrors => results(node_errors::to_checker_result(&recording.mistakes, &recording.log)),
-            Source::RuleMistake => Vec::from_iter(checks::find_misconfiguration(recording).map(Finding::Misconfigured)),
+            Source::RuleMistake => {
+                Vec::from_iter(checks::find_misconfiguration(recording).map(Detection::Misconfigured))
+            }
             Source::OversizedResponse => {
                 self.report_mistake(|| misconfiguration::find_oversized_response(case, recording, operations))
             }
             Source::ConfigMistake => config_mistake(self),
             Source::SilentNodes => {
                 let reason = no_success_reason(case, recording);
-                Vec::from_iter(reason.map(|reason| Finding::NeverWorked(self.with_diagnosis(&reason))))
+                Vec::from_iter(reason.map(|reason| Detection::NeverWorked(self.with_diagnosis(&reason))))
             }
             Source::Consistency => {
                 let is_backlog = |result| self.recovery.as_ref().is_some_and(|recovery| recovery.explains(result));
@@ -129,12 +131,12 @@ impl<'r> ProgramSources<'r> {
         ProgramSources { common, case, recording, settings, crash_loops, actions, recovery }
     }
 
-    fn add_message_details(&self, findings: &mut [Finding]) {
+    fn add_message_details(&self, findings: &mut [Detection]) {
         let node_kind = self.case.node_kind();
         let Some(protocol) = node_kind.message_protocol() else { return };
 
         for finding in findings {
-            if let Finding::Result(CheckerResult { verdict: Verdict::Invalid(all_evidence), .. }) = finding {
+            if let Detection::Result(CheckerResult { verdict: Verdict::Invalid(all_evidence), .. }) = finding {
                 for evidence in all_evidence {
                     protocol.add_message_details(evidence, self.recording);
                 }
@@ -150,14 +152,14 @@ impl<'r> ProgramSources<'r> {
         }
     }
 
-    fn report_mistake(&self, find_reason: impl FnOnce() -> Option<String>) -> Vec<Finding> {
+    fn report_mistake(&self, find_reason: impl FnOnce() -> Option<String>) -> Vec<Detection> {
         // The requests of an `api` are netsplit's own, so only the server can be wrong.
         let has_api = self.case.deployment().application().api.is_some();
         let reason = (self.settings.diagnoses_config && !has_api).then(find_reason).flatten();
-        Vec::from_iter(reason.map(|reason| Finding::Misconfigured(self.with_diagnosis(&reason))))
+        Vec::from_iter(reason.map(|reason| Detection::Misconfigured(self.with_diagnosis(&reason))))
     }
 
-    fn report_exits(&self, failures: &[NodeFailure]) -> Vec<Finding> {
+    fn report_exits(&self, failures: &[NodeFailure]) -> Vec<Detection> {
         let result = node_errors::to_checker_result(failures, &self.recording.log);
         results(result.map(|mut result| {
             actions::add_open_actions(&mut result, &failures[0], self.common.operations);
@@ -174,7 +176,7 @@ fn fatal_protocol_error(case: &Case, recording: &Recording) -> Option<CheckerRes
     node_errors::to_checker_result(&errors, &recording.log)
 }
 
-fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
+fn config_mistake(run: &ProgramSources<'_>) -> Vec<Detection> {
     let no_success = || no_success_reason(run.case, run.recording);
     let has_violation = run.common.checker_results.iter().any(|result| result.verdict.is_invalid());
     run.report_mistake(|| match &run.actions {
@@ -185,8 +187,8 @@ fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
     })
 }
 
-fn doubts(reasons: impl IntoIterator<Item = String>) -> Vec<Finding> {
-    reasons.into_iter().map(Finding::Doubt).collect()
+fn doubts(reasons: impl IntoIterator<Item = String>) -> Vec<Detection> {
+    reasons.into_iter().map(Detection::Doubt).collect()
 }
 
 /// Returns a reason if no request to an external server succeeded. Such a run proves nothing, because the server may be

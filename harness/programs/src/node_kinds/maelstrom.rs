@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_core::deployment::{
-    ClientRun, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, RunSelection, Settings, Timing,
+    ClientRun, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, NodeSettings, RunSelection, Timing,
 };
 use netsplit_core::plan::case::Case;
 use netsplit_nemesis::family::Family;
@@ -46,8 +46,8 @@ impl MaelstromNodes<'_> {
 }
 
 impl NodeKind for MaelstromNodes<'_> {
-    fn settings(&self) -> Settings {
-        Settings {
+    fn settings(&self) -> NodeSettings {
+        NodeSettings {
             nemesis_overrides: &[PARTITION],
             fault_gap_permille: self.options.healthy_period_permille(),
             uses_server_fault_mix: false,

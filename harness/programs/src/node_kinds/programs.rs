@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_core::deployment::{
-    ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, OuterPhases, Server, Settings, Timing,
+    ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, NodeSettings, OuterPhases, Server, Timing,
 };
 use netsplit_core::plan::case::Case;
 use netsplit_runtime::net::Net;
@@ -47,8 +47,8 @@ impl ClusterView<'_> {
 }
 
 impl NodeKind for ClusterView<'_> {
-    fn settings(&self) -> Settings {
-        Settings {
+    fn settings(&self) -> NodeSettings {
+        NodeSettings {
             default_nodes: self.default_node_count(),
             nemesis_overrides: &[],
             fault_gap_permille: 1000,

@@ -2,7 +2,7 @@
 //! setting that removes the violation is its cause. A deliberate bug counts as a setting.
 
 use netsplit_core::judge::assessment::Basis;
-use netsplit_core::settings::Settings;
+use netsplit_core::settings::VariantSettings;
 use netsplit_core::system_name::SystemName;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
@@ -57,7 +57,7 @@ impl Attribution {
 
 /// Searches the neighbors of `case`, which has the violation.
 fn change_one_setting(context: &ReportContext<'_>, case: &Case) -> Option<Attribution> {
-    if let Some(settings) = Settings::new(&case.registry, case.system.name, case.nodes.len()) {
+    if let Some(settings) = VariantSettings::new(&case.registry, case.system.name, case.nodes.len()) {
         return change_parameter(context, &settings);
     }
 
@@ -89,7 +89,7 @@ fn needs_unclaimed_faults(context: &ReportContext<'_>, control: &Control) -> boo
 }
 
 /// Prefers a setting that is not the default, then a change that brings a guarantee, and then the lowest price.
-fn change_parameter(context: &ReportContext<'_>, settings: &Settings) -> Option<Attribution> {
+fn change_parameter(context: &ReportContext<'_>, settings: &VariantSettings) -> Option<Attribution> {
     let mut results = Vec::new();
     for setting in &settings.values {
         let parameter = setting.parameter;

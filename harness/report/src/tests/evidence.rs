@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_core::settings::Settings;
+use netsplit_core::settings::VariantSettings;
 
 use super::shared_runs::{GALLERY_REPORTS, GalleryReport};
 use crate::Report;
@@ -54,7 +54,7 @@ fn a_control_differs_in_one_setting_and_the_markdown_is_short_with_a_figure() {
 
         if let Some(control) = setting_control {
             let [before, after] = [case, control]
-                .map(|case| Settings::new(&case.registry, case.system.name, case.nodes.len()).unwrap().values);
+                .map(|case| VariantSettings::new(&case.registry, case.system.name, case.nodes.len()).unwrap().values);
             assert_eq!(before.iter().zip(&after).filter(|(a, b)| a.value != b.value).count(), 1, "{system}");
             control_count += 1;
         }

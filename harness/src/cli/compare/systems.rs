@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use netsplit_compare::experiment::Experiment;
-use netsplit_compare::inputs::{ComparedSystem, Settings};
+use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
 use netsplit_compare::study::{Study, expand_lists};
 use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::registry::Registry;
@@ -38,9 +38,9 @@ impl Column {
         self.system.registry.cluster().is_some_and(|cluster| !cluster.has_command_nodes())
     }
 
-    pub(super) fn plan(&self, first_seed: u64, settings: &Settings) -> Result<Experiment> {
+    pub(super) fn plan(&self, first_seed: u64, settings: &ComparisonSettings) -> Result<Experiment> {
         let common_nodes = settings.nodes.filter(|_| !self.has_fixed_nodes());
-        let settings = Settings { nodes: self.nodes.or(common_nodes), ..settings.clone() };
+        let settings = ComparisonSettings { nodes: self.nodes.or(common_nodes), ..settings.clone() };
         Experiment::plan(first_seed, self.system.clone(), &settings)
             .map_err(|error| CliError::usage(format!("{}{}: {error}", self.location, self.system.label)))
     }
@@ -113,7 +113,12 @@ pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry)
 }
 
 /// Warns about the flags that the study, or else every system, overrides.
-pub(super) fn warn_about_ignored_flags(columns: &[Column], study: &Study, settings: &Settings, registry: &Registry) {
+pub(super) fn warn_about_ignored_flags(
+    columns: &[Column],
+    study: &Study,
+    settings: &ComparisonSettings,
+    registry: &Registry,
+) {
     let overrides_nodes = |column: &Column| {
         let named_count = || registry.variant(column.system.system.name, None).ok()?.node_count();
         column.nodes.or_else(named_count).is_some_and(|count| Some(count) != settings.nodes)

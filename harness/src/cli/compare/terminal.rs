@@ -1,6 +1,6 @@
 //! Prints the results of a comparison. The answer fits on one screen, and comes after any details.
 
-use netsplit_compare::inputs::Settings;
+use netsplit_compare::inputs::ComparisonSettings;
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly, Summary, describe_change};
 use netsplit_compare::study;
 use netsplit_compare::table::{Profile, Scorecard};
@@ -15,7 +15,7 @@ const COLUMNS: usize = 80;
 
 pub(super) fn print_results(
     profiles: &[Profile],
-    settings: &Settings,
+    settings: &ComparisonSettings,
     conclusions: &Conclusions<'_>,
     is_detailed: bool,
 ) {
@@ -63,7 +63,12 @@ fn print_cross_checks(profiles: &[Profile]) {
     }
 }
 
-fn print_details(profiles: &[Profile], cards: &[Scorecard], settings: &Settings, anomalies: &[ListedAnomaly]) {
+fn print_details(
+    profiles: &[Profile],
+    cards: &[Scorecard],
+    settings: &ComparisonSettings,
+    anomalies: &[ListedAnomaly],
+) {
     print_section("All figures", &side_by_side::summary(profiles, cards));
     for (heading, summary) in side_by_side::region_summaries(cards) {
         print_section(&heading, &summary);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_campaign::exercises::{Scenario, StageResult, StageStatus};
+use netsplit_campaign::exercises::{StageResult, StageScenario, StageStatus};
 use netsplit_core::pipeline::Trial;
 use netsplit_report::Report;
 use textwrap::{Options, WordSplitter, wrap};
@@ -49,7 +49,7 @@ pub(super) fn print(result: &StageResult, trial: Option<&Trial>, config: &Path, 
     }
 
     let passage = match result.scenario {
-        Some(Scenario { rule, .. }) => format!("the rule \"{}\" under the stage {}", rule.title, rule.stage),
+        Some(StageScenario { rule, .. }) => format!("the rule \"{}\" under the stage {}", rule.title, rule.stage),
         None => format!("the stage {stage}"),
     };
     print_clipped("Reread", &format!("README.md, {passage}"), 1);

@@ -25,7 +25,7 @@ use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::simulate::redis_server;
 use netsplit_host::project;
-use netsplit_runtime::behavior::Behavior;
+use netsplit_runtime::behavior;
 use netsplit_runtime::catalog::FlawedVariant;
 use serde_json::json;
 
@@ -293,10 +293,9 @@ pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Re
     Err(CliError::internal(describe_difference(path, &trial.recording) + &causes))
 }
 
-/// Returns whether released builds sent other messages for the same plan. A capsule does not identify its build.
 fn has_revised_protocol(case: &Case) -> bool {
     let design = FlawedVariant::find(case.system.name).map_or(case.system.name, |variant| variant.correct_system);
-    !case.has(Behavior::CurrentGossip) && case.plan.cluster.is_none() && design == "crdt"
+    case.plan.cluster.is_none() && behavior::has_revised_messages(design, case.format)
 }
 
 /// Describes the first difference between the replayed history and the saved history next to the capsule.

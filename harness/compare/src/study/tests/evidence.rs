@@ -5,7 +5,7 @@ use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::System;
 
 use crate::experiment::Experiment;
-use crate::inputs::{ComparedSystem, Settings};
+use crate::inputs::{ComparedSystem, ComparisonSettings};
 use crate::registry::Registry;
 use crate::study::{Study, decide};
 use crate::table::figures::DOWNTIME;
@@ -18,7 +18,8 @@ fn copy_of(example: &str, nodes: usize) -> Experiment {
     let system = Box::leak(Box::new(System { name: "mine", claims, ..*registry.system(example).unwrap() }));
 
     let compared_system = ComparedSystem { label: "mine".into(), system, registry: registry.with_system(system) };
-    Experiment::plan(0, compared_system, &Settings { nodes: Some(nodes), ..Settings::default() }).unwrap()
+    Experiment::plan(0, compared_system, &ComparisonSettings { nodes: Some(nodes), ..ComparisonSettings::default() })
+        .unwrap()
 }
 
 #[test]

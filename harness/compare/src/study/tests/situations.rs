@@ -3,7 +3,7 @@
 use netsplit_campaign::jobs::Jobs;
 
 use crate::experiment::Experiment;
-use crate::inputs::{ComparedSystem, Settings, Situation};
+use crate::inputs::{ComparedSystem, ComparisonSettings, Situation};
 use crate::plans::{Run, Scenario};
 use crate::registry::Registry;
 use crate::study::{Status, Study, decide};
@@ -17,7 +17,7 @@ fn compared(name: &str) -> ComparedSystem {
 #[test]
 fn a_power_loss_that_erases_the_whole_run_meets_no_longer_limit() {
     let study = Study::parse("require.during.power-loss.rpo = '15s'").unwrap();
-    let settings = Settings { nodes: Some(1), situations: study.situations, ..Settings::default() };
+    let settings = ComparisonSettings { nodes: Some(1), situations: study.situations, ..ComparisonSettings::default() };
     let status = |name| {
         let experiment = Experiment::plan(0, compared(name), &settings).unwrap();
         let experiment = experiment.filter(|run| run.plan_seed == 0 || run.scenario.belongs_to(&Situation::PowerLoss));
@@ -36,7 +36,7 @@ fn a_power_loss_that_erases_the_whole_run_meets_no_longer_limit() {
 
 #[test]
 fn a_bridge_leaves_one_node_that_reaches_all_others() {
-    let settings = Settings { nodes: Some(3), ..Settings::default() };
+    let settings = ComparisonSettings { nodes: Some(3), ..ComparisonSettings::default() };
     for seed in 0..20 {
         let case = Run::under_first_nemesis("bridge", "retarget", seed).plan(&compared("quorum"), &settings).unwrap();
         assert!(!case.schedule.is_empty());
@@ -53,7 +53,8 @@ fn a_schedule_runs_to_its_end_or_is_refused() {
         let mut situations = Study::parse("situations = ['a.toml']").unwrap().situations;
         situations[0].schedule_text = format!("[[fault]]\nat = '1s'\nfor = '{time}'\nisolate = 'n1'");
         let run = Run::new(Scenario::Situation(Situation::Schedule("a.toml".into()), Vec::new()), "retarget", 0, 0);
-        let case = run.plan(&compared("quorum"), &Settings { situations, ..Settings::default() }).ok()?;
+        let case =
+            run.plan(&compared("quorum"), &ComparisonSettings { situations, ..ComparisonSettings::default() }).ok()?;
         Some(case.length_ms - case.schedule[0].at_ms)
     };
     assert!(length_ms("43s") >= Some(43_000));
@@ -64,7 +65,7 @@ fn a_schedule_runs_to_its_end_or_is_refused() {
 fn a_scheduled_crash_of_the_leader_hits_a_design_that_has_none() {
     let mut situations = Study::parse("situations = ['a.toml']").unwrap().situations;
     situations[0].schedule_text = "[[fault]]\nat = '1s'\nfor = '1s'\ncrash = 'leader'".to_owned();
-    let settings = Settings { situations, ..Settings::default() };
+    let settings = ComparisonSettings { situations, ..ComparisonSettings::default() };
     let run = Run::new(Scenario::Situation(Situation::Schedule("a.toml".into()), Vec::new()), "retarget", 0, 0);
 
     for (name, host) in [("redis", "redis"), ("quorum", "n1")] {

@@ -22,7 +22,7 @@ pub(super) fn count_call_rounds(failures: CallFailures) -> u64 {
 
 /// A few related faults that are aimed at one service or one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Scenario {
+pub(super) enum FaultScenario {
     /// The clients run without faults.
     NoFaults,
     /// The clients run with a varied thread schedule and no other faults.
@@ -87,15 +87,15 @@ pub(super) enum Scenario {
     },
 }
 
-impl Scenario {
+impl FaultScenario {
     /// Returns whether each fault takes effect only if a request arrives within its short window.
     pub(super) fn needs_requests(&self) -> bool {
         matches!(
             self,
-            Scenario::BrokenReconnects(_)
-                | Scenario::RepeatedResets(_)
-                | Scenario::PartialMessages(_)
-                | Scenario::KillsDuringWrites(_)
+            FaultScenario::BrokenReconnects(_)
+                | FaultScenario::RepeatedResets(_)
+                | FaultScenario::PartialMessages(_)
+                | FaultScenario::KillsDuringWrites(_)
         )
     }
 
@@ -103,13 +103,13 @@ impl Scenario {
     /// other faults. An empty list means that the scenario needs all of its faults.
     pub(super) fn key_families(&self) -> &'static [&'static str] {
         match self {
-            Scenario::Calls(..) => &["call"],
-            Scenario::Resets(_) => &["connection"],
-            Scenario::StopAndKillChild(_) => &["stop", "kill-child"],
-            Scenario::Blackout(_) | Scenario::PowerLoss(_) => &["power-loss"],
-            Scenario::DnsFailure(_) => &["dns"],
-            Scenario::Commands => &["command"],
-            Scenario::Upgrade => &["upgrade"],
+            FaultScenario::Calls(..) => &["call"],
+            FaultScenario::Resets(_) => &["connection"],
+            FaultScenario::StopAndKillChild(_) => &["stop", "kill-child"],
+            FaultScenario::Blackout(_) | FaultScenario::PowerLoss(_) => &["power-loss"],
+            FaultScenario::DnsFailure(_) => &["dns"],
+            FaultScenario::Commands => &["command"],
+            FaultScenario::Upgrade => &["upgrade"],
             _ => &[],
         }
     }
@@ -120,7 +120,7 @@ impl Scenario {
 /// Each kind of scenario has a priority for its first target and a step for each further target, and the list is sorted
 /// by these numbers. The first seeds therefore try the most productive kinds on all targets, mixed with a first attempt
 /// at the other kinds.
-pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
+pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<FaultScenario> {
     let targeting = &graph.targeting;
     let select = |services: &[Nodes], is_allowed: &dyn Fn(&str) -> bool| -> Vec<Nodes> {
         let allowed_nodes = |service: &Nodes| service.iter().filter(|node| is_allowed(node)).cloned().collect();
@@ -148,43 +148,44 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
     // A program that loses power leaves its transactions open in the database for hours, whatever the program does.
     backing_services.retain(|service| graph.links.iter().all(|(callers, _)| !callers.contains(&service[0])));
     let all_nodes = stoppable(&[graph.services.concat()]);
-    let succession = Scenario::Succession { programs: programs.clone(), dependencies: dependencies.clone() };
-    let call_scenarios = CALL_SCENARIOS.map(|(failures, round)| Scenario::Calls(failures, round));
-    let on_services = |services: &[Nodes], kind: fn(Nodes) -> Scenario| services.iter().cloned().map(kind).collect();
-    let on_links = |links: &[Link], kind: fn(Link) -> Scenario| links.iter().cloned().map(kind).collect();
+    let succession = FaultScenario::Succession { programs: programs.clone(), dependencies: dependencies.clone() };
+    let call_scenarios = CALL_SCENARIOS.map(|(failures, round)| FaultScenario::Calls(failures, round));
+    let on_services =
+        |services: &[Nodes], kind: fn(Nodes) -> FaultScenario| services.iter().cloned().map(kind).collect();
+    let on_links = |links: &[Link], kind: fn(Link) -> FaultScenario| links.iter().cloned().map(kind).collect();
     // A maintenance run is long, so only the busiest dependency has one.
-    let maintenance = dependencies.first().cloned().map_or(Scenario::NoFaults, Scenario::Maintenance);
-    let kinds: [(usize, usize, Vec<Scenario>); 28] = [
-        (0, 2, on_services(&dependencies, Scenario::LongOutage)),
-        (1, 3, on_services(&programs, Scenario::Crashes)),
-        (1, 20, vec![Scenario::NoFaults, maintenance]),
-        (2, 3, on_services(&targetable(&graph.dependencies()), Scenario::Pause)),
+    let maintenance = dependencies.first().cloned().map_or(FaultScenario::NoFaults, FaultScenario::Maintenance);
+    let kinds: [(usize, usize, Vec<FaultScenario>); 28] = [
+        (0, 2, on_services(&dependencies, FaultScenario::LongOutage)),
+        (1, 3, on_services(&programs, FaultScenario::Crashes)),
+        (1, 20, vec![FaultScenario::NoFaults, maintenance]),
+        (2, 3, on_services(&targetable(&graph.dependencies()), FaultScenario::Pause)),
         (2, 4, call_scenarios.into_iter().filter(|_| !links.is_empty()).collect()),
-        (3, 5, on_services(&dependencies, Scenario::QuickRestarts)),
-        (3, 6, vec![Scenario::Commands; if graph.has_fault_commands { 3 } else { 0 }]),
-        (3, 6, vec![Scenario::Upgrade; if graph.has_versions { 3 } else { 0 }]),
-        (4, 5, on_links(&inbound_links, Scenario::Resets)),
-        (4, 5, on_services(&dependencies, Scenario::HangAndKill)),
-        (5, 4, on_services(&programs, Scenario::StopAndKillChild)),
-        (5, 4, on_links(&crashable_links, Scenario::CrashWhileCutOff)),
-        (6, 5, on_links(&links, Scenario::Partition)),
-        (7, 12, on_services(&all_nodes, Scenario::Blackout)),
-        (8, 8, on_services(&backing_services, Scenario::PowerLoss)),
-        (9, 7, on_services(&services, Scenario::Slow)),
-        (9, 10, on_links(&links, Scenario::BrokenReconnects)),
-        (10, 20, vec![Scenario::ThreadOrder]),
-        (10, 12, on_links(&links, Scenario::RepeatedResets)),
-        (10, 12, on_links(&links, Scenario::PartialMessages)),
-        (11, 12, on_services(&programs, Scenario::KillsDuringWrites)),
-        (15, 20, on_services(&backing_services, Scenario::RepeatedPowerLoss)),
-        (11, 8, on_links(&inbound_links, Scenario::BlackHole)),
+        (3, 5, on_services(&dependencies, FaultScenario::QuickRestarts)),
+        (3, 6, vec![FaultScenario::Commands; if graph.has_fault_commands { 3 } else { 0 }]),
+        (3, 6, vec![FaultScenario::Upgrade; if graph.has_versions { 3 } else { 0 }]),
+        (4, 5, on_links(&inbound_links, FaultScenario::Resets)),
+        (4, 5, on_services(&dependencies, FaultScenario::HangAndKill)),
+        (5, 4, on_services(&programs, FaultScenario::StopAndKillChild)),
+        (5, 4, on_links(&crashable_links, FaultScenario::CrashWhileCutOff)),
+        (6, 5, on_links(&links, FaultScenario::Partition)),
+        (7, 12, on_services(&all_nodes, FaultScenario::Blackout)),
+        (8, 8, on_services(&backing_services, FaultScenario::PowerLoss)),
+        (9, 7, on_services(&services, FaultScenario::Slow)),
+        (9, 10, on_links(&links, FaultScenario::BrokenReconnects)),
+        (10, 20, vec![FaultScenario::ThreadOrder]),
+        (10, 12, on_links(&links, FaultScenario::RepeatedResets)),
+        (10, 12, on_links(&links, FaultScenario::PartialMessages)),
+        (11, 12, on_services(&programs, FaultScenario::KillsDuringWrites)),
+        (15, 20, on_services(&backing_services, FaultScenario::RepeatedPowerLoss)),
+        (11, 8, on_links(&inbound_links, FaultScenario::BlackHole)),
         (12, 12, vec![succession; if all_nodes.is_empty() { 0 } else { 2 }]),
-        (13, 8, on_services(&targetable(&graph.programs), Scenario::Pause)),
-        (14, 8, on_services(&services, Scenario::ClockStep)),
-        (15, 10, on_links(&resolving_links, Scenario::DnsFailure)),
-        (16, 10, on_links(&client_links, Scenario::Partition)),
+        (13, 8, on_services(&targetable(&graph.programs), FaultScenario::Pause)),
+        (14, 8, on_services(&services, FaultScenario::ClockStep)),
+        (15, 10, on_links(&resolving_links, FaultScenario::DnsFailure)),
+        (16, 10, on_links(&client_links, FaultScenario::Partition)),
     ];
-    let mut ranked_scenarios: Vec<(usize, Scenario)> =
+    let mut ranked_scenarios: Vec<(usize, FaultScenario)> =
         kinds.into_iter().flat_map(|(priority, step, scenarios)| (priority..).step_by(step).zip(scenarios)).collect();
     ranked_scenarios.sort_by_key(|(rank, _)| *rank);
     ranked_scenarios.into_iter().map(|(_, scenario)| scenario).collect()

@@ -29,7 +29,7 @@ use netsplit_runtime::system::System;
 
 use super::call_faults::call_schedule;
 use super::program_faults::{command_schedule, upgrade_schedule};
-use catalog::{Scenario, count_call_rounds, list_scenarios};
+use catalog::{FaultScenario, count_call_rounds, list_scenarios};
 use services::ServiceGraph;
 use timeline::Timeline;
 
@@ -48,7 +48,7 @@ const DESIGN_RATE: u32 = 5;
 /// The scenario of one seed.
 pub(super) struct SeedScenario {
     seed: u64,
-    scenario: Scenario,
+    scenario: FaultScenario,
     /// The number of seeds after which the list repeats.
     pub(super) scenario_count: u64,
     timeline: Timeline,
@@ -72,7 +72,8 @@ impl SeedScenario {
     ) -> SeedScenario {
         let longest_timeout = config.timeouts.iter().flatten().map(|timeout| timeout.0).max().unwrap_or_default();
         let timeout_ms = to_millis(longest_timeout.clamp(TIMEOUT_RANGE.0, TIMEOUT_RANGE.1));
-        let generate = |scenario: &Scenario| Timeline::generate(scenario, timeout_ms, labeled_rng(seed, "scenario"));
+        let generate =
+            |scenario: &FaultScenario| Timeline::generate(scenario, timeout_ms, labeled_rng(seed, "scenario"));
         let mut scenarios = list_scenarios(&ServiceGraph::new(config, nodes));
         scenarios.retain(|scenario| {
             // A fixed seed keeps the list the same for all seeds.
@@ -87,7 +88,7 @@ impl SeedScenario {
         while scenarios.is_empty()
             || (2..=workload_count).any(|factor| divides_both(factor, &scenarios, workload_count))
         {
-            scenarios.push(Scenario::NoFaults);
+            scenarios.push(FaultScenario::NoFaults);
         }
         let scenario_count = scenarios.len() as u64;
         let scenario = scenarios.swap_remove(usize::try_from(seed % scenario_count).expect("the list is short"));
@@ -101,7 +102,7 @@ impl SeedScenario {
         // Most requests should arrive while no fault is active.
         let longest_fault_ms = timeline.steps.iter().map(|step| step.lasts_ms).max().unwrap_or_default();
         let length_in_half_faults =
-            if matches!(scenario, Scenario::Maintenance(_) | Scenario::BrokenReconnects(_)) { 3 } else { 5 };
+            if matches!(scenario, FaultScenario::Maintenance(_) | FaultScenario::BrokenReconnects(_)) { 3 } else { 5 };
         let preferred_length_ms = load_ms.max(longest_fault_ms * length_in_half_faults / 2).next_multiple_of(1000);
         SeedScenario { seed, scenario, scenario_count, timeline, preferred_length_ms }
     }
@@ -119,10 +120,10 @@ impl SeedScenario {
         let is_light = 2 * seed_load.0 < full_load.0 || seed_load.1.saturating_mul(2) < full_load.1;
         match self.scenario {
             // These scenarios need enough waiting requests to exhaust a connection pool.
-            Scenario::Pause(_) | Scenario::Resets(_) | Scenario::PowerLoss(_) if is_light => full_load,
+            FaultScenario::Pause(_) | FaultScenario::Resets(_) | FaultScenario::PowerLoss(_) if is_light => full_load,
             ref scenario if scenario.needs_requests() => full_load,
-            Scenario::RepeatedPowerLoss(_) => (full_load.0, full_load.1.min(3 * LIGHT_RATE)),
-            Scenario::Maintenance(_) => (seed_load.0, seed_load.1.min(LIGHT_RATE)),
+            FaultScenario::RepeatedPowerLoss(_) => (full_load.0, full_load.1.min(3 * LIGHT_RATE)),
+            FaultScenario::Maintenance(_) => (seed_load.0, seed_load.1.min(LIGHT_RATE)),
             _ => seed_load,
         }
     }
@@ -142,19 +143,20 @@ impl SeedScenario {
             Step { at_ms, lasts_ms: (fit(step.ends_ms()) - at_ms).max(1), ..step.clone() }
         };
         let mut schedule: Schedule = match self.scenario {
-            Scenario::Calls(failures, round) => call_schedule(
+            FaultScenario::Calls(failures, round) => call_schedule(
                 failures,
                 (self.seed / self.scenario_count).wrapping_mul(count_call_rounds(failures)).wrapping_add(round),
                 length,
                 registry,
                 &cluster.nodes,
             ),
-            Scenario::ThreadOrder => {
+            FaultScenario::ThreadOrder => {
                 let phase = Phase { length, calm_permille: 1000 };
                 (INTERLEAVE.schedule)(&mut labeled_rng(self.seed, INTERLEAVE.name), cluster, phase)
             }
-            Scenario::Commands | Scenario::Upgrade => {
-                let generate = if self.scenario == Scenario::Commands { command_schedule } else { upgrade_schedule };
+            FaultScenario::Commands | FaultScenario::Upgrade => {
+                let generate =
+                    if self.scenario == FaultScenario::Commands { command_schedule } else { upgrade_schedule };
                 // The last third of the load shows whether the application has recovered.
                 let phase = Phase { length: length * 2 / 3, calm_permille: 1000 };
                 let rng = &mut labeled_rng(self.seed, "scenario");
@@ -189,6 +191,6 @@ fn is_tolerated(system: &System, family: &str) -> bool {
     system.claim_under(&[family]).is_some()
 }
 
-fn divides_both(factor: usize, scenarios: &[Scenario], workload_count: usize) -> bool {
+fn divides_both(factor: usize, scenarios: &[FaultScenario], workload_count: usize) -> bool {
     scenarios.len().is_multiple_of(factor) && workload_count.is_multiple_of(factor)
 }

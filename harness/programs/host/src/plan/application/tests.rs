@@ -82,9 +82,9 @@ fn a_family_is_injected_even_if_no_other_family_is_tolerated() {
 #[test]
 fn a_pause_gets_the_full_load_and_a_maintenance_gets_a_light_load() {
     let scenarios = scenarios_under(&["none", "pause", "stop"]);
-    let find = |is_wanted: fn(&Scenario) -> bool| scenarios.iter().find(|seed| is_wanted(&seed.scenario)).unwrap();
-    assert_eq!(find(|scenario| matches!(scenario, Scenario::Pause(_))).preferred_load((2, 3), (20, 21)), (20, 21));
-    let maintenance = find(|scenario| matches!(scenario, Scenario::Maintenance(_)));
+    let find = |is_wanted: fn(&FaultScenario) -> bool| scenarios.iter().find(|seed| is_wanted(&seed.scenario)).unwrap();
+    assert_eq!(find(|scenario| matches!(scenario, FaultScenario::Pause(_))).preferred_load((2, 3), (20, 21)), (20, 21));
+    let maintenance = find(|scenario| matches!(scenario, FaultScenario::Maintenance(_)));
     assert_eq!(maintenance.preferred_load((20, 42), (20, 21)), (20, LIGHT_RATE));
     assert!(maintenance.preferred_length_ms > maintenance.timeline.end_ms + 50_000);
 }
@@ -98,7 +98,7 @@ fn repeated_resets_meet_as_many_requests_at_a_low_rate() {
         let mut seeds =
             (0..).map(|seed| SeedScenario::choose_for_workloads(seed, &config, &system, &config.all_nodes(), 1));
         let SeedScenario { timeline, .. } =
-            seeds.find(|seed| matches!(seed.scenario, Scenario::RepeatedResets(_))).unwrap();
+            seeds.find(|seed| matches!(seed.scenario, FaultScenario::RepeatedResets(_))).unwrap();
         assert!(!timeline.steps.is_empty());
         assert!(
             timeline.steps.iter().all(|step| step.lasts_ms * u64::from(rate) == requests_per_1000_windows),
@@ -113,7 +113,7 @@ fn early_seeds_use_the_fault_commands_and_versions_of_the_config() {
         "fault_commands": { "flush": { "service": "queue", "run": ["flush"] } },
         "versions": { "v2": { "services": ["api"] } },
     });
-    for scenario in [Scenario::Commands, Scenario::Upgrade] {
+    for scenario in [FaultScenario::Commands, FaultScenario::Upgrade] {
         assert!(list_scenarios(&shop(settings.clone()).0)[..10].contains(&scenario));
         assert!(!list_scenarios(&shop(json!({})).0).contains(&scenario));
     }
@@ -139,9 +139,9 @@ fn every_scenario_is_valid_short_and_within_the_config() {
         let (graph, cluster) = shop(settings);
         for (scenario, schedule) in list_scenarios(&graph).into_iter().zip(schedules(&graph)) {
             let max_faults = match scenario {
-                Scenario::RepeatedResets(_) => 100,
-                Scenario::RepeatedPowerLoss(_) => 20,
-                Scenario::BrokenReconnects(_) => 9 + super::timeline::FAILED_HANDSHAKES,
+                FaultScenario::RepeatedResets(_) => 100,
+                FaultScenario::RepeatedPowerLoss(_) => 20,
+                FaultScenario::BrokenReconnects(_) => 9 + super::timeline::FAILED_HANDSHAKES,
                 _ => 4,
             };
             assert!(schedule.len() <= max_faults, "{schedule:?}");

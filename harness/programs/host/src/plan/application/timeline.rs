@@ -8,7 +8,7 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use super::catalog::Scenario;
+use super::catalog::FaultScenario;
 use super::services::{Link, Nodes};
 
 /// The time before the first fault, in which connection pools and caches fill.
@@ -59,81 +59,81 @@ pub(super) struct Timeline {
 
 impl Timeline {
     /// Generates the faults of `scenario`, for services whose longest timeout is `timeout_ms`.
-    pub(super) fn generate(scenario: &Scenario, timeout_ms: u64, rng: ChaCha8Rng) -> Timeline {
+    pub(super) fn generate(scenario: &FaultScenario, timeout_ms: u64, rng: ChaCha8Rng) -> Timeline {
         let beyond_timeouts_ms = timeout_ms * 5 / 4..=timeout_ms * 2;
         let mut timeline = Timeline { steps: Vec::new(), end_ms: 0, ends_with_load: false, beyond_timeouts_ms, rng };
         timeline.wait(WARM_UP_MS);
         match scenario {
-            Scenario::NoFaults
-            | Scenario::ThreadOrder
-            | Scenario::Calls(..)
-            | Scenario::Commands
-            | Scenario::Upgrade => {
+            FaultScenario::NoFaults
+            | FaultScenario::ThreadOrder
+            | FaultScenario::Calls(..)
+            | FaultScenario::Commands
+            | FaultScenario::Upgrade => {
                 (timeline.end_ms, timeline.ends_with_load) = (PLAIN_LOAD_MS, true);
             }
-            Scenario::LongOutage(nodes) => timeline.add(crash(nodes), LONG_OUTAGE_MS),
-            Scenario::Maintenance(nodes) => timeline.add(Fault::graceful_stop(targets(nodes)), MAINTENANCE_MS),
-            Scenario::QuickRestarts(nodes) => timeline.add_quick_restarts(nodes),
-            Scenario::HangAndKill(nodes) => timeline.add_hang_and_kill(nodes),
-            Scenario::Pause(nodes) => timeline.add_long(Fault::Pause { hosts: targets(nodes) }),
-            Scenario::Slow(nodes) => {
+            FaultScenario::LongOutage(nodes) => timeline.add(crash(nodes), LONG_OUTAGE_MS),
+            FaultScenario::Maintenance(nodes) => timeline.add(Fault::graceful_stop(targets(nodes)), MAINTENANCE_MS),
+            FaultScenario::QuickRestarts(nodes) => timeline.add_quick_restarts(nodes),
+            FaultScenario::HangAndKill(nodes) => timeline.add_hang_and_kill(nodes),
+            FaultScenario::Pause(nodes) => timeline.add_long(Fault::Pause { hosts: targets(nodes) }),
+            FaultScenario::Slow(nodes) => {
                 let delay = Delay::Uniform(0, 10 * timeline.rng.random_range(30..=150));
                 timeline.add_long(Fault::Slow { hosts: targets(nodes), delay });
             }
-            Scenario::Crashes(nodes) => timeline.add_crashes(nodes),
-            Scenario::StopAndKillChild(nodes) => timeline.add_stop_and_kill_child(nodes),
-            Scenario::PowerLoss(nodes) => {
+            FaultScenario::Crashes(nodes) => timeline.add_crashes(nodes),
+            FaultScenario::StopAndKillChild(nodes) => timeline.add_stop_and_kill_child(nodes),
+            FaultScenario::PowerLoss(nodes) => {
                 timeline.add_power_loss(nodes);
                 timeline.wait(REFILL_MS);
                 timeline.add_hang_and_power_loss(nodes);
             }
-            Scenario::Blackout(nodes) => {
+            FaultScenario::Blackout(nodes) => {
                 timeline.add(crash(nodes), RESTART_MS);
                 timeline.wait(UPTIME_MS);
                 timeline.add_power_loss(nodes);
             }
-            Scenario::Partition(link) => {
+            FaultScenario::Partition(link) => {
                 let kind = if timeline.rng.random() { CutKind::Drop } else { CutKind::Stall };
                 timeline.add_long(partition(link, kind));
             }
-            Scenario::CrashWhileCutOff(link) => timeline.add_crash_while_cut_off(link),
-            Scenario::Resets(link) => timeline.add_resets(link),
-            Scenario::BlackHole((callers, servers)) => {
+            FaultScenario::CrashWhileCutOff(link) => timeline.add_crash_while_cut_off(link),
+            FaultScenario::Resets(link) => timeline.add_resets(link),
+            FaultScenario::BlackHole((callers, servers)) => {
                 timeline.add_long(Fault::BlackHole {
                     hosts: targets(callers),
                     peers: servers.clone(),
                     connection: None,
                 });
             }
-            Scenario::DnsFailure(link) => {
+            FaultScenario::DnsFailure(link) => {
                 timeline.overlay(reset(link, None), timeline.end_ms + INSTANT_MS, INSTANT_MS);
                 timeline.add(Fault::Dns { hosts: targets(&link.0) }, timeline.beyond_timeouts_ms.clone());
             }
-            Scenario::BrokenReconnects(link) => timeline.add_broken_reconnects(link),
-            Scenario::RepeatedResets(link) => timeline.add_repeated_resets(link),
-            Scenario::RepeatedPowerLoss(nodes) => {
+            FaultScenario::BrokenReconnects(link) => timeline.add_broken_reconnects(link),
+            FaultScenario::RepeatedResets(link) => timeline.add_repeated_resets(link),
+            FaultScenario::RepeatedPowerLoss(nodes) => {
                 timeline.wait(LONG_WARM_UP_MS);
                 for _ in 0..20 {
                     timeline.add(Fault::PowerLoss { hosts: targets(nodes), torn_permille: 0 }, 300..=600);
                     timeline.wait(2500..=3500);
                 }
             }
-            Scenario::PartialMessages(link) => {
+            FaultScenario::PartialMessages(link) => {
                 for on in [CallPhase::Response, CallPhase::Response, CallPhase::Request, CallPhase::Response] {
                     let nth = timeline.rng.random_range(1..=3);
                     timeline.add(call(link, PARTIAL, nth, on, CallEffect::Close), 1500..=1500);
                     timeline.wait(500..=1500);
                 }
             }
-            Scenario::KillsDuringWrites(nodes) => {
+            FaultScenario::KillsDuringWrites(nodes) => {
                 let node = timeline.one_of(nodes);
                 for _ in 0..4 {
                     timeline.add_during_sync(crash(&node), 1500..=2000);
                     timeline.wait(UPTIME_MS);
                 }
             }
-            Scenario::ClockStep(nodes) => timeline.add_clock_step(nodes),
-            Scenario::Succession { programs, dependencies } => timeline.add_succession(programs, dependencies),
+            FaultScenario::ClockStep(nodes) => timeline.add_clock_step(nodes),
+            FaultScenario::Succession { programs, dependencies } => timeline.add_succession(programs, dependencies),
         }
         timeline.steps.sort_by_key(|step| step.at_ms);
         timeline
