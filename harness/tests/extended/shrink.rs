@@ -253,11 +253,15 @@ fn a_search_that_reaches_its_limit_keeps_no_fault_that_an_experiment_found_unnec
     let trial = Trial::run(case).expect("the simulation should run");
     assert!(trial.signatures().contains(&signature));
 
+    let mut removal_count = 0;
     for run_count in 1..=8 {
         let shrunk = shrink_with_work(&trial, &signature, run_count * work::run_cost(&trial));
-        let mut removals = shrunk.results.experiments.iter().filter(|experiment| experiment.change == Change::Without);
-        assert!(removals.all(|removal| !removal.shows), "{run_count}: {:?}", shrunk.results.experiments);
+        for removal in shrunk.results.experiments.iter().filter(|experiment| experiment.change == Change::Without) {
+            assert!(!removal.shows, "{run_count}: {:?}", shrunk.results.experiments);
+            removal_count += 1;
+        }
     }
+    assert!(removal_count > 0, "no budget allowed an experiment");
 }
 
 #[test]

@@ -10,7 +10,7 @@ use netsplit::plan::{Config, Plan};
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit::simulate;
 use netsplit_systems::node::monitor::states::{NodeState, StateChange};
-use netsplit_systems::system::Offer;
+use netsplit_systems::system::{Offer, System};
 use netsplit_workloads::{Workload, register, retarget};
 
 /// The plans of format 9 had no lasting links.
@@ -29,18 +29,21 @@ const FORMAT_9_DIGESTS: &str = include_str!("digests_format_9.txt");
 /// affects a digest, runs have started to depend on something outside the plan.
 #[test]
 fn every_system_matches_its_recorded_digest() {
-    assert_digests(None, EXPECTED_DIGESTS);
+    assert_digests(None, SYSTEMS, EXPECTED_DIGESTS);
 }
 
 #[test]
 fn plans_of_format_9_keep_their_digests() {
-    assert_digests(Some(9), FORMAT_9_DIGESTS);
+    let registry = Registry::builtin();
+    let names = FORMAT_9_DIGESTS.lines().filter_map(|line| line.split(' ').next());
+    let systems = names.map(|name| registry.system(name).expect("a released system still exists"));
+    assert_digests(Some(9), systems, FORMAT_9_DIGESTS);
 }
 
-fn assert_digests(format: Option<u32>, expected_digests: &str) {
+fn assert_digests(format: Option<u32>, systems: impl IntoIterator<Item = &'static System>, expected_digests: &str) {
     let registry = Registry::builtin();
     let mut actual_digests = String::new();
-    for system in SYSTEMS {
+    for system in systems {
         let workload = registry.first_supported_workload(system).expect("every system serves a workload");
         let config = Config {
             system: system.name.into(),
@@ -59,7 +62,7 @@ fn assert_digests(format: Option<u32>, expected_digests: &str) {
         let has_stored_value = |state: &NodeState| matches!(state.says, StateChange::Holds(_, Some(_)));
         assert!(
             !system.offers.contains(&Offer::Links) || recording.states.iter().any(has_stored_value),
-            "{}",
+            "{} reports no stored link, so reports cannot explain its failures; call `node.board.record_value`",
             system.name
         );
         writeln!(actual_digests, "{} {}", system.name, &digest::compute(&recording)[..16]).expect("a text takes all");

@@ -16,11 +16,38 @@ fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
 /// Returns the names that follow `crate::` in a source file, ignoring comments and tests.
 fn imported_modules(source: &str) -> BTreeSet<String> {
     let non_test_code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let lines = non_test_code.lines().filter(|line| !line.trim_start().starts_with("//"));
-    let import_paths = lines.flat_map(|line| line.split("crate::").skip(1).collect::<Vec<&str>>());
+    let code: String = non_test_code
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.starts_with("//"))
+        .flat_map(|line| [line, " "])
+        .collect();
+    let import_paths = code.split("crate::").skip(1).flat_map(grouped_paths);
     let leading_identifier =
         |text: &str| text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect::<String>();
     import_paths.map(leading_identifier).filter(|leading_identifier| !leading_identifier.is_empty()).collect()
+}
+
+/// Returns the paths in the group that `text` starts with, as in `{a::{b, c}, d}`, or else `text` itself.
+fn grouped_paths(text: &str) -> Vec<&str> {
+    let Some(group) = text.strip_prefix('{') else { return vec![text] };
+    let (mut paths, mut depth) = (vec![group.trim_start()], 1);
+    for (position, character) in group.char_indices() {
+        match character {
+            '{' => depth += 1,
+            '}' if depth == 1 => break,
+            '}' => depth -= 1,
+            ',' if depth == 1 => paths.push(group[position + 1..].trim_start()),
+            _ => {}
+        }
+    }
+    paths
+}
+
+#[test]
+fn grouped_imports_are_found() {
+    let modules = imported_modules("use crate::{\n    a::{b, c},\n    d,\n};\nuse crate::e::{f, g};");
+    assert_eq!(Vec::from_iter(modules), ["a", "d", "e"]);
 }
 
 /// Returns the imports of the crate in `directory`, which is relative to `harness/`.

@@ -189,6 +189,7 @@ mod tests {
 
     #[test]
     fn every_server_gets_long_tolerated_faults_and_varied_loads() {
+        let mut leader_step_count = 0;
         for server in servers_with_findings() {
             let cluster = server.cluster();
             assert!(cluster.timeouts.is_some(), "`netsplit run` would generate different faults for {}", server.name);
@@ -197,9 +198,12 @@ mod tests {
             assert!(cases.iter().all(|case| !case.has_unclaimed_faults()), "{}", server.name);
             assert!(cases.iter().flat_map(|case| &case.schedule).any(|step| step.lasts_ms > 10_000));
             let leader_cases = cases.iter().filter(|case| case.nemesis == "leader" && case.nodes.len() > 1);
-            let mut steps = leader_cases.flat_map(|case| &case.schedule);
-            assert!(steps.all(|step| step.fault.targets() == [netsplit_nemesis::Target::Leader]), "{}", server.name);
+            for step in leader_cases.flat_map(|case| &case.schedule) {
+                assert_eq!(step.fault.targets(), [netsplit_nemesis::Target::Leader], "{}", server.name);
+                leader_step_count += 1;
+            }
             assert!(cases.iter().any(|case| case.scripts.len() != cases[0].scripts.len()));
         }
+        assert!(leader_step_count > 0);
     }
 }

@@ -95,6 +95,8 @@ mod tests {
         all_peers[..3].iter().for_each(|node| overlay.add(node, 5, &mut rng));
         assert_eq!(overlay.choose_candidate(&all_peers, &[], &mut rng), None);
         let candidates = (0..50).filter_map(|_| overlay.choose_candidate(&all_peers, &all_peers[4..], &mut rng));
-        assert!(candidates.map(|(node, _)| node).all(|node| node == all_peers[4]));
+        let mut nodes: Vec<_> = candidates.map(|(node, _)| node).collect();
+        nodes.dedup();
+        assert_eq!(nodes, all_peers[4..]);
     }
 }
