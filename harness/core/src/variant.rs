@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use netsplit_input::MAX_NODES;
 use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::parameters::{
@@ -13,7 +14,6 @@ use netsplit_runtime::system::parameters::{
 };
 use netsplit_runtime::system::{LossReason, System};
 
-use crate::config::MAX_NODES;
 use crate::deployment::{NodeSettings, Timing};
 use crate::hooks::Hooks;
 use crate::suggestions::unknown_name_message;

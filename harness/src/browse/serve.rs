@@ -15,7 +15,7 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use netsplit_core::untrusted;
+use netsplit_input::untrusted;
 use netsplit_learn::{lessons, playground};
 use netsplit_report::layout::{TABLE_SCRIPT, content_security_policy};
 use tokio::net::TcpListener;

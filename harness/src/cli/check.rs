@@ -17,8 +17,8 @@ use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_core::judge::{overall_verdict, worst_exit_code};
 use netsplit_core::model;
 use netsplit_core::registry::Registry;
-use netsplit_core::suggestions::{closest_names, did_you_mean};
 use netsplit_core::text::format_count;
+use netsplit_input::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
 
 use super::evidence::require_evidence;

@@ -5,7 +5,7 @@ use std::io::{Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
+use netsplit_config::{NO_REPLAY_REASON, ProgramCluster};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;

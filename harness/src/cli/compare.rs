@@ -26,7 +26,7 @@ use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::untrusted::shell_quote;
+use netsplit_input::untrusted::shell_quote;
 use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};

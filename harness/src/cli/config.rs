@@ -4,11 +4,11 @@ mod header;
 mod ignored;
 mod inline_faults;
 pub(super) mod start_date;
+mod target;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::exhaustive::placements::choose_families;
 use netsplit_core::exhaustive::{Search, SearchError};
 use netsplit_core::model::{self, Model};
@@ -20,15 +20,14 @@ use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::selection::Selection;
 use netsplit_core::text::format_count;
-use netsplit_core::untrusted;
+use netsplit_input::untrusted;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_runtime::system::System;
 
-use super::output::print_progress;
-use super::programs::{with_measured_startup, with_observed_timeouts};
 use super::{CliError, Result};
 pub(super) use start_date::DateArgument;
+pub(super) use target::{config_path, find_server, resolve_registry};
 
 /// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
@@ -129,14 +128,7 @@ pub(super) struct PlanSource {
 impl PlanArguments {
     /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
     pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource> {
-        let registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
-        if self.config_file().is_none() && self.system_name().is_none() && Path::new("netsplit.toml").is_file() {
-            print_progress(
-                "note: this command does not use netsplit.toml; to test your own programs, pass that file as an argument",
-            );
-        }
-        let registry = self.complete_cluster(registry)?;
-
+        let registry = self.target_registry(registry)?;
         let name = self.system(&registry)?.name;
         let selection = Selection::new(&registry, name, self.model.level, self.latency)?;
         super::ignored_flags::warn_about_nodes(&registry, [name], self.nodes);
@@ -179,36 +171,6 @@ impl PlanArguments {
         source.with_schedule(self.schedule.as_deref())?.with_inline_faults(&self.fault)
     }
 
-    /// Adds the flags for real programs, and what a probe observes, to the registry's config. Rust nodes have no config.
-    fn complete_cluster(&self, registry: Registry) -> Result<Registry> {
-        let registry = self.date.apply(registry)?;
-        let Some(mut cluster) = registry.cluster().cloned() else {
-            return if self.real_time { Err(needs_programs("--real-time")) } else { Ok(registry) };
-        };
-
-        if self.real_time {
-            cluster = cluster.into_real_time();
-        }
-        let registry = registry.with_cluster(&cluster);
-
-        // Only generated faults depend on the programs' timeouts.
-        if self.schedule.is_none() && self.fault.is_empty() && self.nemesis.as_deref() != Some(NONE.name) {
-            Ok(with_observed_timeouts(registry))
-        } else {
-            Ok(with_measured_startup(registry))
-        }
-    }
-
-    /// Returns the config file from `--config` or from the positional argument.
-    fn config_file(&self) -> Option<PathBuf> {
-        self.cluster.clone().or_else(|| config_path(self.target.as_deref()?))
-    }
-
-    /// Returns the system name from `--system` or from the positional argument.
-    fn system_name(&self) -> Option<&str> {
-        self.system.as_deref().or_else(|| self.target.as_deref().filter(|target| config_path(target).is_none()))
-    }
-
     /// Returns the specified system, or the first registered system by default.
     fn system(&self, registry: &Registry) -> Result<&'static System> {
         let Some(name) = self.system_name() else {
@@ -219,54 +181,9 @@ impl PlanArguments {
     }
 }
 
-/// Interprets a positional argument as the path of a config file, or returns `None` if it is a system name.
-///
-/// The decision depends only on the argument's spelling, so a local file named `raft` cannot hide the system. A
-/// directory refers to the `netsplit.toml` inside it.
-pub(super) fn config_path(argument: &str) -> Option<PathBuf> {
-    let path = Path::new(argument);
-    let is_toml = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"));
-    let is_path = is_toml || argument.contains(std::path::is_separator) || matches!(argument, "." | "..");
-    is_path.then(|| if path.is_dir() { path.join("netsplit.toml") } else { path.to_owned() })
-}
-
-/// Returns the registry to use for a command.
-///
-/// If a config file is given, its cluster is registered and its programs are allowed to run. If `system_name` names a
-/// built-in server, that server's cluster is registered. Otherwise, `registry` is returned unchanged.
-pub(super) fn resolve_registry(
-    config_file: Option<&Path>,
-    system_name: Option<&str>,
-    registry: &Registry,
-) -> Result<Registry> {
-    let Some(file) = config_file else {
-        return Ok(match system_name.and_then(|name| find_server(name, registry)) {
-            Some(server) => {
-                registry.with_cluster(&server.cluster().with_default_date(&start_date::for_built_in_server()?))
-            }
-            None => registry.clone(),
-        });
-    };
-    let (config_file, warnings) = netsplit_programs::config::read_with_warnings(file).map_err(CliError::usage)?;
-    for warning in warnings {
-        print_progress(&format!("note: {warning}"));
-    }
-    config_file.allow();
-    Ok(registry.with_cluster(&config_file.with_default_date(&start_date::for_config()?)))
-}
-
-fn needs_programs(flag: &str) -> CliError {
-    CliError::usage(format!("`{flag}` applies only to real programs; use it with a config file or a built-in server"))
-}
-
 /// Returns the default config of the first registered system.
 pub(super) fn first_system_config(registry: &Registry) -> Result<Config> {
     Config::for_first_system(registry).ok_or_else(|| CliError::usage("no system is registered"))
-}
-
-/// Returns the built-in server with exactly this name.
-pub(super) fn find_server(name: &str, registry: &Registry) -> Option<&'static BuiltInServer> {
-    registry.builtin_servers().iter().find(|server| server.name == name)
 }
 
 /// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,

@@ -12,7 +12,8 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::recording::Recording;
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::{simulate, untrusted};
+use netsplit_core::simulate;
+use netsplit_input::untrusted;
 use netsplit_report::{SavedRun, TerminalOptions};
 use serde_json::json;
 

@@ -6,7 +6,7 @@ use std::iter;
 
 use clap::ValueEnum;
 use netsplit_checker::judge;
-use netsplit_core::config::plugin::built_in_servers;
+use netsplit_config::plugin::built_in_servers;
 use netsplit_core::judge::claims::{actual_claims, is_trade_off};
 use netsplit_core::model::{MODELS, Model};
 use netsplit_core::registry::Registry;

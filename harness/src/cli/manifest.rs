@@ -12,7 +12,7 @@ use netsplit_checker::Verdict;
 use netsplit_checker::judge::{self, JudgeError, Judgement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
-use netsplit_core::untrusted;
+use netsplit_input::untrusted;
 use serde::Deserialize;
 use serde_json::json;
 

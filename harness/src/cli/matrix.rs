@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use clap::Args;
 use netsplit_campaign::specification::cell::RunSize;
-use netsplit_core::config::ProgramCluster;
+use netsplit_config::ProgramCluster;
 use netsplit_core::output_dir;
 use netsplit_core::plan::LinkLatency;
 use netsplit_core::registry::Registry;

@@ -5,7 +5,7 @@ use std::path::Path;
 use netsplit_core::capsule::{LOG_FILE, Provenance};
 use netsplit_core::recording::Recording;
 use netsplit_core::recording::transcript::Difference;
-use netsplit_core::untrusted::{self, escape_for_file};
+use netsplit_input::untrusted::{self, escape_for_file};
 
 use super::{CliError, Result};
 

@@ -4,6 +4,7 @@ mod coverage;
 mod exhaustive;
 mod program_notes;
 mod seed;
+mod seed_error;
 mod seed_output;
 
 use std::collections::BTreeSet;
@@ -17,30 +18,26 @@ use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::output::runs_table::RunsTable;
 use netsplit_campaign::specification::cell::Cell;
 use netsplit_core::capsule::run_dir_name_for;
-use netsplit_core::deployment::Server;
 use netsplit_core::judge::assessment::Assessment;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 pub(super) use self::seed::FinishedRun;
-use self::seed::SeedError;
+use self::seed_error::SeedError;
 use self::seed_output::{Layout, print_node_logs, print_run};
 pub(super) use self::seed_output::{format_scenario, format_size};
 use netsplit_core::judge::{Overall, Signature};
-use netsplit_core::plan::RedisKind;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::redis_server;
 
 use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
 use super::config::{PlanArguments, PlanSource};
-use super::output::{is_verbose, print_info, print_verbatim, warn};
-use super::programs::{require_engine, require_server_installed};
+use super::output::{print_info, print_verbatim, warn};
+use super::programs::require_programs;
 use super::progress_bar::progress_bar;
 use super::saved_results::{has_campaign, is_failure, keep_failing_rows};
 use super::summary::Summary;
 use super::{
-    CliError, EXIT_HARNESS_FAILURE, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code,
-    write_error,
+    EXIT_HARNESS_FAILURE, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
 };
 
 const EXAMPLES: &str = "\
@@ -110,7 +107,6 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
 
     // A configuration error affects every seed, so report it before any run starts.
     let first_case = source.generate_case(seeds.start)?;
-    require_server_installed(&first_case.registry)?;
 
     let batch = Batch {
         source,
@@ -119,27 +115,13 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
         fail_fast: arguments.fail_fast.is_set,
         open: arguments.open,
         require_coverage: arguments.require,
-        redis_version: real_redis_version(&first_case)?,
+        redis_version: require_programs(&first_case)?,
         out_dir: &arguments.out,
         print_log: false,
         shrink_failures: !arguments.no_shrink,
     };
     batch.source.warn_about_ignored_flags(&first_case, seeds);
     if arguments.exhaustive { batch.search(&first_case) } else { batch.run() }
-}
-
-/// Returns the version of the installed Redis server, if `--redis server` asks for it.
-fn real_redis_version(case: &Case) -> Result<Option<String>> {
-    if case.redis == RedisKind::Embedded {
-        return Ok(None);
-    }
-    if case.system.redis.is_none() {
-        let name = case.system.name;
-        return Err(CliError::usage(format!("system `{name}` does not use Redis; remove `--redis server`")));
-    }
-
-    require_engine()?;
-    redis_server::installed_version().map(Some).map_err(CliError::usage)
 }
 
 /// A batch of runs over a range of seeds.
@@ -229,19 +211,11 @@ impl Batch<'_> {
 
     fn print_header(&self, first_case: &Case) {
         self.source.header(first_case, &self.seeds).iter().for_each(|line| print_info(line));
-        if let Some(version) = &self.redis_version {
-            print_info(&format!("The data is in a real Redis server (redis-server {version})."));
-        }
+        program_notes::print_header(first_case, self.redis_version.as_deref());
 
         let scale = first_case.node_timeout_scale();
         if scale > 1 {
             print_info(&format!("The nodes have {scale} times their usual timeouts, which lengthens every pause."));
-        }
-
-        let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
-        if is_verbose() && !timeouts.is_empty() {
-            let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
-            print_info(&format!("timeouts    {}", timeouts.join(", ")));
         }
     }
 

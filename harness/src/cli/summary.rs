@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::path::Path;
 
 use netsplit_checker::{Evidence, Verdict};
+use netsplit_config::NO_REPLAY_REASON;
 use netsplit_core::capsule;
-use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::{CheckerResult, Overall};
@@ -80,7 +80,7 @@ impl Summary<'_> {
         if shown_trial.is_some() {
             print_info("");
         }
-        if let Some(hint) = worst_run.hint {
+        if let Some(hint) = worst_run.notes.hint {
             print_info(&format!("hint    {hint}"));
         }
         print_verbatim(&format!("report  {}", dir.join("report.html").display()));

@@ -12,3 +12,6 @@ mod compat;
 pub mod date;
 pub mod suggestions;
 pub mod untrusted;
+
+/// The maximum number of nodes in a run, including those of `[services.*]` tables.
+pub const MAX_NODES: u64 = 128;

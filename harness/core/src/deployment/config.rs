@@ -1,4 +1,4 @@
-//! The one place that unwraps the config of a run. Each method also has an answer for Rust nodes.
+//! Reads the config of a run for the other modules. Each method also has an answer for Rust nodes.
 
 use std::path::Path;
 use std::sync::LazyLock;

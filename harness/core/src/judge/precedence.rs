@@ -2,6 +2,8 @@
 //!
 //! One cause often has several symptoms. For example, a wrong port also makes every node miss its final reads. A source
 //! is therefore *hidden* if a source with a better explanation has reported something.
+//!
+//! [`sources`](super::sources) computes the sources of a simulated run. The others find nothing in it.
 
 use netsplit_checker::Verdict;
 

@@ -4,7 +4,9 @@
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
-use crate::config::{MAX_NODES, ProgramCluster};
+use netsplit_input::MAX_NODES;
+
+use crate::config::ProgramCluster;
 use crate::plan::{BadConfig, Config, Plan, to_millis};
 use crate::registry::Registry;
 

@@ -65,8 +65,7 @@ use words::Words;
 pub const NO_REPLAY_REASON: &str =
     "a real-time run cannot be replayed or shrunk; see the history and the logs in its run directory";
 
-/// The maximum number of nodes, including those of `[services.*]` tables.
-pub const MAX_NODES: u64 = 128;
+pub use netsplit_input::MAX_NODES;
 
 /// The config of a cluster of real programs. If a plan has this config, the programs run instead of the system's Rust
 /// nodes.

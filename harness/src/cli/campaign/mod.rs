@@ -17,10 +17,10 @@ use netsplit_campaign::specification::spec::{Cell, Spec};
 use netsplit_core::model::Model;
 use netsplit_core::plan::default_mix::campaign_nemeses;
 use netsplit_core::registry::Registry;
-use netsplit_core::suggestions::find_line_with_string;
 use netsplit_core::system_name::SystemName;
 use netsplit_core::text::format_count;
-use netsplit_core::untrusted;
+use netsplit_input::suggestions::find_line_with_string;
+use netsplit_input::untrusted;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};

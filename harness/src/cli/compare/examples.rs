@@ -7,10 +7,10 @@ use netsplit_compare::experiment::example::{Example, dir_name};
 use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
 use netsplit_compare::table::{Occurrence, Profile};
+use netsplit_config::ProgramCluster;
 use netsplit_core::capsule;
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::untrusted::shell_quote;
+use netsplit_input::untrusted::shell_quote;
 use serde_json::json;
 
 use super::jobs_error;

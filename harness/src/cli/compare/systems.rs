@@ -5,11 +5,11 @@ use std::path::Path;
 use netsplit_compare::experiment::Experiment;
 use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
 use netsplit_compare::study::{Study, expand_lists};
-use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_config::built_in::BuiltInServer;
 use netsplit_core::registry::Registry;
 use netsplit_core::system_name::SystemName;
-use netsplit_core::untrusted::shell_quote;
 use netsplit_core::variant::parse_value;
+use netsplit_input::untrusted::shell_quote;
 use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 

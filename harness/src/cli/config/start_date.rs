@@ -1,9 +1,9 @@
 //! Chooses the date on which real programs start. Like the seed, it can change a whole run.
 
-use netsplit_core::date;
 use netsplit_core::registry::Registry;
+use netsplit_input::date;
 
-use super::needs_programs;
+use super::target::needs_programs;
 use crate::cli::{CliError, Result};
 
 const BUILT_IN_DATE: &str = "2027-01-02";

@@ -8,12 +8,13 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus, render_junit};
 use netsplit_campaign::run::{Campaign, RunOptions};
-use netsplit_core::config::find_installed_program;
+use netsplit_config::find_installed_program;
 use netsplit_core::judge::EXIT_HARNESS_FAILURE;
+use netsplit_core::output_dir;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
-use netsplit_core::suggestions::unknown_name_message;
-use netsplit_core::{output_dir, untrusted};
+use netsplit_input::suggestions::unknown_name_message;
+use netsplit_input::untrusted;
 use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments, with_default};

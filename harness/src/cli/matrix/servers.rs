@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use netsplit_config::built_in::BuiltInServer;
 use netsplit_core::capsule;
-use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::registry::Registry;
 use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_learn::servers::{self, Budget, ServerResult};

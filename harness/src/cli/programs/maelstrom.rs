@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_core::config::maelstrom::Maelstrom;
-use netsplit_core::config::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
-use netsplit_core::config::template::Template;
+use netsplit_config::maelstrom::Maelstrom;
+use netsplit_config::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
+use netsplit_config::template::Template;
 use netsplit_core::plan::{Config, to_millis};
 use netsplit_core::registry::Registry;
 use netsplit_programs::maelstrom::program;

@@ -5,22 +5,39 @@ mod maelstrom;
 
 use std::collections::BTreeSet;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_config::ProgramCluster;
+use netsplit_config::built_in::BuiltInServer;
 use netsplit_host::simulate::probes::{timeouts, topology};
 use netsplit_host::simulate::processes;
 use netsplit_programs::application::images;
 
 pub(super) use self::init::{Arguments as InitArguments, create_config, init};
 pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom, parse_availability};
+use netsplit_core::plan::RedisKind;
+use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::ProgramError;
+use netsplit_core::simulate::{ProgramError, redis_server};
 
 use super::{CliError, Result, print_info};
 
 /// Fails if the platform does not support the engine.
 pub(super) fn require_engine() -> Result<()> {
     processes::require_engine().map_err(CliError::internal)
+}
+
+/// Fails unless the programs of `case` are installed. Returns the version of Redis, if `--redis server` asks for it.
+pub(super) fn require_programs(case: &Case) -> Result<Option<String>> {
+    require_server_installed(&case.registry)?;
+    if case.redis == RedisKind::Embedded {
+        return Ok(None);
+    }
+    if case.system.redis.is_none() {
+        let name = case.system.name;
+        return Err(CliError::usage(format!("system `{name}` does not use Redis; remove `--redis server`")));
+    }
+
+    require_engine()?;
+    redis_server::installed_version().map(Some).map_err(CliError::usage)
 }
 
 /// Like [`require_server_installed`], but prints nothing.

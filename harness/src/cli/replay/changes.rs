@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
-use netsplit_core::config::plugin::program_support;
-use netsplit_core::config::template::Template;
+use netsplit_config::ProgramCluster;
+use netsplit_config::nodes::CLIENT_FACING_PREFIX;
+use netsplit_config::plugin::program_support;
+use netsplit_config::template::Template;
 use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
 

@@ -1,6 +1,6 @@
 //! The flags of `netsplit replay` that start gdb, and `--until crash`.
 
-use netsplit_core::config::find_installed_program;
+use netsplit_config::find_installed_program;
 use netsplit_core::plan::case::Case;
 use netsplit_core::simulate;
 use netsplit_diagnosis::debug_options::{DebugOptions, GdbOptions};

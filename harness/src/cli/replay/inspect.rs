@@ -5,8 +5,8 @@
 use std::path::Path;
 use std::time::Duration;
 
+use netsplit_config::NO_REPLAY_REASON;
 use netsplit_core::capsule::{Capsule, LOG_FILE};
-use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::check_run;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;

@@ -12,8 +12,8 @@ mod stop;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use netsplit_config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use netsplit_core::capsule::{self, Capsule, CapsuleError, capsule_path};
-use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use netsplit_core::judge::Overall;
 use netsplit_core::judge::stored::Label;
 use netsplit_core::pipeline::Trial;

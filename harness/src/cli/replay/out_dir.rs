@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::formats::{self, Format};
+use netsplit_config::ProgramCluster;
 use netsplit_core::capsule::{LOG_FILE, RUN_FILES};
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir::{self, Claim};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::recording::Recording;

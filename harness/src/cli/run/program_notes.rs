@@ -1,6 +1,9 @@
 //! The additional output for a run of real programs.
 
+use netsplit_core::deployment::Server;
+use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::case::Case;
 use netsplit_diagnosis::activity::Activity;
 use netsplit_diagnosis::checks::describe;
 use netsplit_diagnosis::checks::goals::Goals;
@@ -8,6 +11,7 @@ use netsplit_diagnosis::{guesses, recovery, server_errors};
 
 use super::seed_output::describe_seed_settings;
 use crate::cli::config::PlanSource;
+use crate::cli::output::{is_verbose, print_info};
 use crate::cli::{bytecode_hint, crashes};
 
 /// What a run shows about its programs and their rules.
@@ -15,6 +19,8 @@ pub(in crate::cli) struct ProgramNotes {
     /// The conditions that must be true in at least one run of the batch.
     pub(super) goals: Goals,
     pub(super) activity: Activity,
+    /// A troubleshooting hint, if the history suggests that the test is misconfigured.
+    pub(in crate::cli) hint: Option<&'static str>,
     /// The guesses on which the verdict depends.
     pub(in crate::cli) guesses: Vec<String>,
     /// Lines that describe the seed's load and settings, and the activity of real programs.
@@ -39,12 +45,28 @@ impl ProgramNotes {
         details.extend(describe::convergence(recording.checks(), !case.schedule.is_empty()));
         details.extend(recovery::describe_recovery_time(case, recording, &operations, results));
 
+        // The clients of a design in the registry are known to work.
+        let may_be_misconfigured = results.was_checked() && !case.settings().has_known_design;
         ProgramNotes {
+            hint: if may_be_misconfigured { misconfiguration_hint(&recording.history) } else { None },
             goals: Goals::from_run(recording),
             activity,
             guesses: guesses::describe_all(recording),
             details,
             crash_lines: crashes::summarize(trial),
         }
+    }
+}
+
+/// Prints the lines of the header that describe the programs.
+pub(super) fn print_header(first_case: &Case, redis_version: Option<&str>) {
+    if let Some(version) = redis_version {
+        print_info(&format!("The data is in a real Redis server (redis-server {version})."));
+    }
+
+    let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
+    if is_verbose() && !timeouts.is_empty() {
+        let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
+        print_info(&format!("timeouts    {}", timeouts.join(", ")));
     }
 }

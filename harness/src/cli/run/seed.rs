@@ -5,18 +5,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
-use netsplit_core::capsule::{self, OutputFiles};
+use netsplit_core::capsule::OutputFiles;
 use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
 use netsplit_core::judge::coverage::Coverage;
-use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::judge::{Overall, Results};
 use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial, Trial};
 use netsplit_core::plan::case::Case;
-use netsplit_core::simulate::{ProgramError, SimulationError, UnfinishedRun};
-use netsplit_core::untrusted::escape_for_terminal;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
+use super::seed_error::{SeedError, handle_unfinished};
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::{CliError, Result, write_error};
 use netsplit_report::Report;
@@ -24,23 +22,6 @@ use netsplit_report::Report;
 /// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
 /// needed to regenerate the rest.
 const MAX_RUNS_WITH_REPORTS: u64 = 50;
-
-/// The reason that a seed did not produce a saved run.
-pub(super) enum SeedError {
-    /// This seed could not run, but other seeds may succeed.
-    Run(String),
-    /// No seed can run, or the output files could not be written.
-    Fatal(String),
-    /// The programs did not start. This is fatal unless an earlier seed finished.
-    Startup(String),
-}
-
-impl SeedError {
-    pub(super) fn into_message(self) -> String {
-        let (SeedError::Run(message) | SeedError::Fatal(message) | SeedError::Startup(message)) = self;
-        message
-    }
-}
 
 /// The data that stays in memory after a run's files are written.
 pub(in crate::cli) struct FinishedRun {
@@ -55,8 +36,6 @@ pub(in crate::cli) struct FinishedRun {
     /// The share of the main phase's operations that succeeded.
     pub(super) success_percent: usize,
     pub(in crate::cli) longest_pause: Duration,
-    /// A troubleshooting hint, if the history suggests that the test is misconfigured.
-    pub(in crate::cli) hint: Option<&'static str>,
     pub(in crate::cli) notes: ProgramNotes,
     /// The complete run, retained only if it is among the first runs with one of its findings. It is used for shrinking
     /// and for the summary.
@@ -94,9 +73,6 @@ impl Batch<'_> {
                 RunError::Report(dir, error) => SeedError::Fatal(write_error(&dir, &error).message),
             })?;
 
-        // The clients of a design in the registry are known to work.
-        let may_be_misconfigured = trial.results.was_checked() && !trial.case.settings().has_known_design;
-        let hint = if may_be_misconfigured { misconfiguration_hint(&trial.recording.history) } else { None };
         let has_failed = !trial.signatures().is_empty();
         Ok(FinishedRun {
             case: trial.case.clone(),
@@ -108,7 +84,6 @@ impl Batch<'_> {
             anomaly_name: has_failed.then(|| Report::of_trial(&trial).anomaly_name(&analysis)).flatten(),
             success_percent,
             longest_pause,
-            hint,
             notes: ProgramNotes::collect(&trial, &self.source),
             failure: has_failed.then_some((trial, analysis)),
         })
@@ -135,26 +110,4 @@ impl pipeline::Command for Batch<'_> {
         keep_failing_run(dir, files)?;
         trial.save(dir, files)
     }
-}
-
-/// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
-fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -> SeedError {
-    let make_error = match &reason {
-        SimulationError::Programs(ProgramError::NotReady { .. }) => SeedError::Startup,
-        SimulationError::Programs(error) if error.affects_all_runs() => SeedError::Fatal,
-        SimulationError::Programs(_) => SeedError::Run,
-    };
-    let mut message = reason.to_string();
-    if !log.is_empty() {
-        let text = format!("{log}{}\n", escape_for_terminal(&message)).into_bytes();
-        let files = vec![(capsule::LOG_FILE, text)];
-        match keep_failing_run(dir, &files)
-            .and_then(|()| capsule::write_run_dir(dir, &files))
-            .and_then(|()| capsule::update_latest_link(dir))
-        {
-            Ok(()) => message = format!("{message}\n            log     {}", dir.join(capsule::LOG_FILE).display()),
-            Err(error) => return SeedError::Fatal(write_error(dir, &error).message),
-        }
-    }
-    make_error(message)
 }

@@ -4,7 +4,7 @@ use netsplit_core::judge::{Overall, Signature, total_operations};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, to_millis};
 use netsplit_core::recording::log;
-use netsplit_core::untrusted::sanitize;
+use netsplit_input::untrusted::sanitize;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_report::formatting::format_duration;
 use netsplit_report::{assessment_text, format_count};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_core::config::application::service::{DatabaseProtocol, Service};
+use netsplit_config::application::service::{DatabaseProtocol, Service};
 use netsplit_programs::application::compose::{ComposeServices, LikelyFix, override_header};
 
 /// Returns the first action and the examples for a Compose project.
