@@ -2,8 +2,6 @@
 //!
 //! One cause often has several symptoms. For example, a wrong port also makes every node miss its final reads. A source
 //! is therefore *hidden* if a source with a better explanation has reported something.
-//!
-//! [`sources`](super::sources) computes the sources of a simulated run. The others find nothing in it.
 
 use netsplit_checker::Verdict;
 
@@ -17,6 +15,24 @@ use Source::*;
 pub enum Source {
     /// The simulated Redis lacks a command that the system sent.
     UnsupportedCommands,
+    /// A node missed its final reads.
+    StuckNodes,
+    /// The results of the history checkers.
+    Consistency,
+    /// A panic or a limit ended the run.
+    EarlyEnd,
+    /// The states that nodes reported contradict each other.
+    Invariants,
+    /// A request got no response in a run without faults.
+    Unanswered,
+    /// Most requests of one type timed out in a run without faults.
+    Timeouts,
+    /// No fault had an effect.
+    IdleFaults,
+    /// The history [could not have violated](super::decide) the model.
+    MissingEvidence,
+
+    // The remaining sources apply only to real programs.
     /// A node broke its message protocol in a way that ended the run.
     FatalProtocolError,
     /// A node broke its message protocol.
@@ -29,40 +45,24 @@ pub enum Source {
     ConfigMistake,
     /// No request succeeded.
     SilentNodes,
-    /// A node missed its final reads.
-    StuckNodes,
-    /// The results of the history checkers.
-    Consistency,
     /// A counter that must only grow has decreased.
     Monotonic,
     /// A process crashed without a fault.
     Crashes,
     /// A process keeps exiting.
     CrashLoops,
-    /// A panic or a limit ended the run.
-    EarlyEnd,
     /// An action never succeeded.
     DeadActions,
     /// The results of the config's rules and of assertions.
     Rules,
-    /// The states that nodes reported contradict each other.
-    Invariants,
-    /// A request got no response in a run without faults.
-    Unanswered,
-    /// Most requests of one type timed out in a run without faults.
-    Timeouts,
     /// The system recovered late or only in part.
     Recovery,
     /// A service exited and stayed down.
     StoppedServices,
     /// A server error occurred before any fault.
     ServerErrors,
-    /// No fault had an effect.
-    IdleFaults,
     /// One type of request failed too often.
     FailingActions,
-    /// The history [could not have violated](super::decide) the model.
-    MissingEvidence,
 }
 
 /// Something that a source has found.
