@@ -109,8 +109,11 @@ fn default_history(design: &str, parameters: &str, seed: u64) -> String {
 #[test]
 fn any_two_values_of_a_parameter_differ_in_some_default_run() {
     let registry = Registry::builtin();
+    let designs: Vec<_> = registry.systems().iter().filter_map(|system| registry.design(system.name)).collect();
+    assert!(!designs.is_empty());
+
     let mut alike = Vec::new();
-    for design in registry.systems().iter().filter_map(|system| registry.design(system.name)) {
+    for design in designs {
         for parameter in design.parameters {
             let assign = |value| format!("{}:{}={value}", prerequisites(parameter), parameter.name);
             let mut groups: Vec<Vec<String>> = vec![values(parameter).into_iter().map(assign).collect()];

@@ -124,6 +124,21 @@ fn each_crate_depends_only_on_the_layers_below_it() {
 }
 
 #[test]
+fn the_code_under_test_and_the_checker_know_nothing_of_the_harness() {
+    let layers: [(&str, &[&str]); 6] = [
+        ("../checker", &[]),
+        ("../systems", &["runtime"]),
+        ("../systems/runtime", &["platform"]),
+        ("../systems/processes", &["platform"]),
+        ("core/input", &["checker"]),
+        ("programs/compose", &[]),
+    ];
+    for (directory, dependencies) in layers {
+        assert_eq!(Vec::from_iter(netsplit_dependencies(directory)), dependencies, "{directory}");
+    }
+}
+
+#[test]
 fn each_stage_of_a_comparison_uses_only_earlier_stages() {
     const STAGES: [&str; 9] =
         ["statistics", "inputs", "plans", "metrics", "table", "experiment", "wording", "study", "side_by_side"];

@@ -135,7 +135,10 @@ fn a_link_and_a_count_have_an_entity_tag() {
 
 #[test]
 fn a_matching_tag_does_not_excuse_a_stale_token_or_a_failed_condition_of_a_lock() {
-    for system in shortener_systems().filter(|system| system.offers.contains(&Locks)) {
+    let systems: Vec<_> = shortener_systems().filter(|system| system.offers.contains(&Locks)).collect();
+    assert!(!systems.is_empty());
+
+    for system in systems {
         run_scenario(system, async |cluster| {
             let path = format!("/{}", cluster.create_link("n1", NEW_URL).await.body);
             for (token, tag, status) in [("9", "other", 412), ("5", NEW_URL, 200), ("4", NEW_URL, 412)] {

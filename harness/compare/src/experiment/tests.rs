@@ -108,6 +108,8 @@ fn naming_a_situation_changes_none_of_its_runs() {
 fn every_link_of_a_timed_run_has_the_whole_range_of_latencies() {
     let experiment = plan("redis", &ComparisonSettings::default())
         .filter(|run| run.scenario == Scenario::HEALTHY || run.scenario.has_long_fault());
+    assert!(cases(&experiment).count() > 4);
+
     for case in cases(&experiment) {
         let links = case.varying_links();
         assert!(links.len() == 21 && links.values().all(|latencies_ms| *latencies_ms == [5, 10, 15]), "{links:?}");

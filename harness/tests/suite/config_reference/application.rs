@@ -88,8 +88,11 @@ fn the_schema_has_exactly_the_keys_of_the_parser() {
 #[test]
 fn every_example_of_an_application_matches_the_schema() {
     let (schema, pages) = (schema(), manual_pages());
-    let examples = pages.iter().flat_map(|page| example_tables(page));
-    for mut example in examples.filter(|example| example.keys().any(|key| is_application_key(key))) {
+    let mut examples: Vec<_> = pages.iter().flat_map(|page| example_tables(page)).collect();
+    examples.retain(|example| example.keys().any(|key| is_application_key(key)));
+    assert!(examples.len() > 10, "{examples:?}");
+
+    for mut example in examples {
         if !example.contains_key("compose") {
             example.entry("command").or_insert("a".into());
         }
