@@ -211,10 +211,14 @@ mod tests {
 
     #[test]
     fn each_source_has_one_row_and_only_an_earlier_failure_can_hide_it() {
-        assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=MissingEvidence as usize));
-        for Row(source, hidden_by) in TABLE {
+        let sources: Vec<Source> = TABLE.iter().map(|row| row.0).collect();
+        assert_eq!(sources.len(), FailingActions as usize + 1);
+
+        for (position, Row(source, hidden_by)) in TABLE.iter().enumerate() {
+            let earlier = &sources[..position];
+            assert!(!earlier.contains(source), "{source:?}");
             // These sources also report passes.
-            let can_hide = |other: &Source| other < source && ![Consistency, Monotonic, Rules].contains(other);
+            let can_hide = |other: &Source| earlier.contains(other) && ![Consistency, Monotonic, Rules].contains(other);
             assert!(hidden_by.concat().iter().all(can_hide), "{source:?}");
         }
     }
