@@ -75,7 +75,7 @@ fn a_gossip_is_labeled_with_the_value_that_its_receiver_lacked() {
 fn every_failed_seed_is_labeled_with_its_anomaly() {
     let output =
         failure_output("redis-everysec --workload set --nemesis blackout --seeds 0..12 --duration 3s --no-shrink");
-    assert!(output.matches(" invalid Lost write ").count() > 3 && !output.contains(" invalid durability"), "{output}");
+    assert!(output.matches(" invalid lost-write ").count() > 3 && !output.contains(" invalid durability"), "{output}");
 }
 
 #[test]
