@@ -7,10 +7,10 @@ use netsplit_checker::Operation;
 use netsplit_checker::data::is_acknowledged;
 use netsplit_nemesis::Step;
 
-use crate::config::application::action_record::is_success;
 use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::recording::Recording;
+use crate::recording::action_record::is_success;
 
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {

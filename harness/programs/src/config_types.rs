@@ -1,10 +1,9 @@
 //! The contents of a config as plain data. `netsplit-config` defines these items, and this module gathers the ones that
 //! are used throughout this crate.
 
-pub(crate) use netsplit_core::config::application::action_record::{
-    ACTIONS_WORKLOAD, ActionRecord, CLIENT_SETUP, MAX_EXCERPT_CHARS, PlannedAction, SETUP,
+pub(crate) use netsplit_core::config::application::actions::{
+    ACTIONS_WORKLOAD, Action, CLIENT_SETUP, MAX_RETRY_DELAY, SETUP,
 };
-pub(crate) use netsplit_core::config::application::actions::{Action, MAX_RETRY_DELAY};
 pub(crate) use netsplit_core::config::application::checks::{
     Check, Condition, DELAYED_WORK_TIME, Keys, MAX_SETTLE_EXTENSION, Query,
 };
@@ -30,3 +29,4 @@ pub(crate) use netsplit_core::config::{
     Behavior, ClientVersion, ConsistencyGuarantee, ExtraNodes, MAX_NODES, Mounts, NodeOverride, PROGRAMS_FORMAT,
     ProgramCluster, ProgramDigests, ProgramsNotAllowedError, file_digest, find_installed_program, list_recursively,
 };
+pub(crate) use netsplit_core::recording::action_record::{ActionRecord, MAX_EXCERPT_CHARS, PlannedAction};

@@ -7,7 +7,7 @@ use netsplit_runtime::behavior::Behavior;
 
 use super::{NODE_KINDS, NodeKind, RustNodes};
 use crate::config::application::Application;
-use crate::config::application::action_record::ACTIONS_WORKLOAD;
+use crate::config::application::actions::ACTIONS_WORKLOAD;
 use crate::config::application::service::Service;
 use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::config::plugin::program_support;

@@ -13,8 +13,8 @@ use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, Run, unanswered};
-use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
+use crate::recording::action_record::is_success;
 use crate::untrusted::sanitize;
 
 /// Minimum number of timeouts for a finding.

@@ -12,10 +12,10 @@ use netsplit_checker::{Actor, Event, Kind};
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::node::REDIS_HOST;
 
-use crate::config::application::action_record::is_response;
 use crate::plan::case::Case;
 use crate::plan::{Plan, to_millis};
 use crate::recording::Recording;
+use crate::recording::action_record::is_response;
 
 /// The maximum number of hosts for which every bipartition is a coverage goal. Seven hosts have 63 bipartitions.
 const MAX_BIPARTITION_HOSTS: usize = 7;

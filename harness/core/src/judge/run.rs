@@ -17,11 +17,11 @@ use super::decide::{Decision, Outcome, decide};
 use super::precedence::Sources;
 use super::sources::CommonSources;
 use super::{CheckerResult, Results, durability, surviving_copies};
-use crate::config::application::action_record::is_response;
 use crate::deployment::{Simulated, Slot};
 use crate::model::Model;
 use crate::plan::case::Case;
 use crate::recording::Recording;
+use crate::recording::action_record::is_response;
 use crate::recording::error_kinds::ErrorKinds;
 
 /// A run that is being checked. Every later step takes its inputs from here.

@@ -5,10 +5,10 @@ use std::time::Duration;
 use netsplit_checker::specification::find_unanswered_request;
 use netsplit_checker::{Event, Evidence, Operation, Outcome, Verdict};
 
-use crate::config::application::action_record::is_response;
 use crate::judge::CheckerResult;
 use crate::plan::LinkLatency;
 use crate::plan::case::Case;
+use crate::recording::action_record::is_response;
 use crate::untrusted::sanitize;
 
 /// The name of this checker in results.

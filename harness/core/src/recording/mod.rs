@@ -1,6 +1,7 @@
 //! The plain data recorded during a run. The simulation produces it, and verdicts, capsules and reports are computed
 //! from it.
 
+pub mod action_record;
 #[doc(hidden)]
 pub mod content_digest;
 pub mod digest;

@@ -17,11 +17,11 @@ use netsplit_workloads::Op;
 
 use super::PROJECTS;
 use crate::capsule::{Bug, Capsule, RequiredOperation};
-use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
+use crate::recording::action_record::{ActionRecord, PlannedAction, is_response};
 use crate::untrusted::{self, sanitize};
 
 /// The bug that a failing run exposed, and the operations needed to trigger it.

@@ -9,10 +9,10 @@ use std::time::Duration;
 use netsplit_checker::Kind;
 
 use crate::capsule::Bug;
-use crate::config::application::action_record::is_success;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
+use crate::recording::action_record::is_success;
 use crate::simulate::SimulationError;
 use crate::untrusted::sanitize;
 

@@ -21,9 +21,9 @@ use super::RunState;
 use super::progress::ProgressTracker;
 use super::readiness::wait_until_ready;
 use super::shared_history::{self, SharedHistory};
-use crate::config::application::action_record::is_refusal;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
+use crate::recording::action_record::is_refusal;
 use crate::recording::log;
 
 /// The delay before a client retries a setup operation or a final read.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use netsplit_checker::Kind;
-use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::Recording;
+use netsplit_core::recording::action_record::ActionRecord;
 use netsplit_core::text::{self, format_count};
 use serde::Serialize;
 

@@ -8,9 +8,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_core::config::application::action_record::is_response;
 use netsplit_core::config::application::service::RestartPolicy;
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::action_record::is_response;
 use netsplit_core::recording::{Exit, NodeFailure, Recording, log};
 
 use crate::disturbances::{Disturbances, exit_status};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use netsplit_checker::Operation;
-use netsplit_core::config::application::action_record::is_success;
 use netsplit_core::judge::availability::MIN_REQUESTS;
+use netsplit_core::recording::action_record::is_success;
 use netsplit_core::untrusted::sanitize;
 
 /// Describes a type of operation that never succeeded, although the other types show that the system works.

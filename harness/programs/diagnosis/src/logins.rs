@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::Operation;
-use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use netsplit_core::config::application::actions::{CLIENT_SETUP, SETUP};
 use netsplit_core::plan::Plan;
+use netsplit_core::recording::action_record::{ActionRecord, PlannedAction};
 
 /// The number of the client whose login each operation uses, keyed by the number of the operation.
 #[derive(Clone, Debug, Default)]

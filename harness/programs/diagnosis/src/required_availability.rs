@@ -10,10 +10,10 @@ use std::ops::Range;
 use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::{Checker, Evidence, History, Operation, Verdict};
 use netsplit_core::config::application::RequiredAvailability;
-use netsplit_core::config::application::action_record::is_success;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::limits::MIN_FAILURES;
 use netsplit_core::plan::to_millis;
+use netsplit_core::recording::action_record::is_success;
 use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::{Fault, Step, Target};
 

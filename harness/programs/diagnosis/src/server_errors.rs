@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use netsplit_checker::specification::{find_unanswered_request, request_name};
 use netsplit_checker::{Event, Evidence, Kind, Operation, Verdict};
-use netsplit_core::config::application::action_record::{CLIENT_SETUP, SETUP};
+use netsplit_core::config::application::actions::{CLIENT_SETUP, SETUP};
 use netsplit_core::judge::{CheckerResult, unanswered};
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::error_kinds::ErrorKind;

@@ -1,7 +1,6 @@
 //! The sources of findings for real programs. The table in the core decides which of them hides which.
 
 use netsplit_checker::Verdict;
-use netsplit_core::config::application::action_record::is_response;
 use netsplit_core::config::drills;
 use netsplit_core::deployment::NodeSettings;
 use netsplit_core::judge::precedence::{Detection, Source, Sources};
@@ -9,6 +8,7 @@ use netsplit_core::judge::sources::{CommonSources, EXIT_CHECKER, results};
 use netsplit_core::judge::{CheckerResult, HistoryChecks, Run};
 use netsplit_core::model::Model;
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::action_record::is_response;
 use netsplit_core::recording::{NodeFailure, Recording};
 use netsplit_nemesis::application::APPLICATION;
 

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use netsplit_checker::{Event, Operation, Outcome, Value};
-use netsplit_core::config::application::action_record::{ActionRecord, is_response};
+use netsplit_core::recording::action_record::{ActionRecord, is_response};
 pub use netsplit_core::text::format_count;
 pub(crate) use netsplit_core::text::truncate as truncate_to;
 use netsplit_runtime::annotations::failures::FailureReason;

@@ -6,10 +6,18 @@ use std::time::Duration;
 use serde_json::Value as Json;
 
 use super::Application;
-use super::action_record::{CLIENT_SETUP, SETUP};
 use super::command::UserCommand;
 use super::request::{Period, with_request_keys};
 use crate::request_config::Matchers;
+
+/// The name of the workload that performs a config's actions.
+pub const ACTIONS_WORKLOAD: &str = "actions";
+
+/// The name of the operations that `[setup]` defines.
+pub const SETUP: &str = "setup";
+
+/// The name of the operations that `[client_setup]` defines.
+pub const CLIENT_SETUP: &str = "client_setup";
 
 /// The longest delay before a step is sent again.
 pub const MAX_RETRY_DELAY: Duration = Duration::from_secs(2);

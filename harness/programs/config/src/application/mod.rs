@@ -2,7 +2,6 @@
 //!
 //! These keys are top-level keys of a config file. A plan stores them together under the key `application`.
 
-pub mod action_record;
 pub mod actions;
 pub mod calls;
 pub mod checks;

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 
 use netsplit_checker::{Event, Kind, Operation, Verdict};
 use netsplit_core::config::Behavior;
-use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
-use netsplit_core::config::application::actions::Action;
+use netsplit_core::config::application::actions::{Action, CLIENT_SETUP, SETUP};
 use netsplit_core::judge::CheckerResult;
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::action_record::{ActionRecord, PlannedAction};
 use netsplit_core::recording::{NodeFailure, Recording};
 use netsplit_core::untrusted::sanitize;
 

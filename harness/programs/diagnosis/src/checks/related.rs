@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
-use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP};
+use netsplit_core::config::application::actions::CLIENT_SETUP;
+use netsplit_core::recording::action_record::ActionRecord;
 
 use crate::logins::Logins;
 use crate::records::checks::{CheckViolation, Mismatch};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{History, Kind, Operation};
-use netsplit_core::config::application::action_record::{ActionRecord, is_response, is_success};
+use netsplit_core::recording::action_record::{ActionRecord, is_response, is_success};
 
 use crate::recovery::events::RecoveryEvent;
 use crate::recovery::periods::HealedPeriod;

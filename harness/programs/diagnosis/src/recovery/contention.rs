@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::Kind;
-use netsplit_core::config::application::action_record::{ActionRecord, is_response};
+use netsplit_core::recording::action_record::{ActionRecord, is_response};
 
 use super::retries::Completed;
 

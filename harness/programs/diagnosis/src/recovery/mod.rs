@@ -29,12 +29,12 @@ pub(super) mod tests;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, History, Operation, Verdict};
-use netsplit_core::config::application::action_record::is_success;
 use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::judge::signature::RECOVERY_CHECKER;
 use netsplit_core::judge::{CheckerResult, Results};
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::Recording;
+use netsplit_core::recording::action_record::is_success;
 
 use crate::checks::describe::code;
 use crate::recovery::events::{RecoveryEvent, Retry};

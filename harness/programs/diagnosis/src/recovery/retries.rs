@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::{Event, History, Kind};
-use netsplit_core::config::application::action_record::{ActionRecord, PlannedAction, is_response};
+use netsplit_core::recording::action_record::{ActionRecord, PlannedAction, is_response};
 use netsplit_workloads::{Op, PlannedOp, Script};
 
 use super::contention::{RefusalKind, find_busy_refusals};

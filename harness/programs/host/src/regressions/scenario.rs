@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::action_record::PlannedAction;
 use netsplit_core::config::plugin::program_support;
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{BadConfig, Config, Plan};
+use netsplit_core::recording::action_record::PlannedAction;
 use netsplit_core::registry::Registry;
 use netsplit_core::untrusted::sanitize;
 use netsplit_diagnosis::checks::is_reported_as;

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::plan::{Plan, to_millis};
+use netsplit_core::recording::action_record::ActionRecord;
 use netsplit_core::shrink::heuristics::{faults_by_distance, retain_operations, with_schedule};
 use netsplit_core::shrink::passes::{
     OpPosition, all_op_positions, earliest_evidence, evidence_op_positions, pin_to_recorded_times, truncate_plan,

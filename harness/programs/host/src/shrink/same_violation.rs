@@ -10,11 +10,11 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::OnceLock;
 
 use netsplit_checker::Kind;
-use netsplit_core::config::application::action_record::{ActionRecord, PlannedAction};
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::action_record::{ActionRecord, PlannedAction};
 use netsplit_core::shrink::Size;
 use netsplit_diagnosis::checks::find_violation;
 use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::config::PROGRAMS_FORMAT;
-use netsplit_core::config::application::action_record::PlannedAction;
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::deployment::ClientRun;
+use netsplit_core::recording::action_record::PlannedAction;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{PlannedOp, WorkloadShape};
 use serde_json::{Value as Json, json};

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::config::Behavior;
-use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, Plan};
+use netsplit_core::recording::action_record::ActionRecord;
 use netsplit_core::simulate::clients::{ClientTask, RETRY_DELAY};
 use netsplit_programs::application::checks::context::CheckProgress;
 use netsplit_workloads::Op;

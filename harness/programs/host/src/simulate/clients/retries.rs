@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::plan::Plan;
+use netsplit_core::recording::action_record::ActionRecord;
 use netsplit_core::simulate::clients::{ClientTask, RETRY_DELAY};
 use netsplit_core::simulate::shared_history::SharedHistory;
 use netsplit_core::untrusted::sanitize;

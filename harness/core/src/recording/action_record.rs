@@ -7,17 +7,6 @@ use netsplit_workloads::Op;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::optional_keys::is_unset;
-
-/// The name of the workload that performs a config's actions.
-pub const ACTIONS_WORKLOAD: &str = "actions";
-
-/// The name of the operations that `[setup]` defines.
-pub const SETUP: &str = "setup";
-
-/// The name of the operations that `[client_setup]` defines.
-pub const CLIENT_SETUP: &str = "client_setup";
-
 /// The maximum number of characters of a request or a response that are kept in an error message or a history.
 pub const MAX_EXCERPT_CHARS: usize = 200;
 
@@ -158,6 +147,10 @@ pub fn is_response(event: &Event) -> bool {
 pub fn is_success(event: &Event) -> bool {
     event.kind == Kind::Ok
         || ActionRecord::from_event(event).is_some_and(|record| record.refused && !record.is_unexpected_refusal())
+}
+
+fn is_unset<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 fn to_json(value: &Value) -> Json {
