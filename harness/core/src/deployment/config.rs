@@ -15,10 +15,6 @@ use crate::config::{ProgramCluster, ProgramDigests};
 use crate::system_name::SystemName;
 use crate::untrusted::shell_quote;
 
-/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
-/// exhaust the connection pool of a service that handles the workload.
-const MAX_SETUP_CLIENTS: usize = 8;
-
 /// The config of real programs, or `None` for Rust nodes.
 #[derive(Clone, Copy)]
 pub struct Deployment<'c>(pub Option<&'c ProgramCluster>);
@@ -85,11 +81,6 @@ impl<'c> Deployment<'c> {
     /// Returns the nodes among `nodes` that receive client requests.
     pub(crate) fn client_facing_nodes(self, nodes: &[String]) -> Vec<String> {
         self.0.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
-    }
-
-    /// Returns how many of the clients share the setup and the final reads.
-    pub(crate) fn setup_clients(self, client_count: usize) -> usize {
-        if self.application().links.is_some() { client_count.min(MAX_SETUP_CLIENTS) } else { client_count }
     }
 
     /// Returns the command-line arguments that select `system`, which is a name with an optional model.

@@ -15,8 +15,8 @@ pub struct NodeSettings {
     pub nemesis_overrides: &'static [Nemesis],
     /// The length of the fault-free intervals between faults, in thousandths of the default length.
     pub fault_gap_permille: u32,
-    /// Whether the default nemeses are the set that was chosen for servers.
-    pub uses_server_fault_mix: bool,
+    /// The most clients that share the setup and the final reads.
+    pub max_setup_clients: usize,
     /// Whether each seed gets its own mix of faults and workloads. Otherwise, the faults of processes and connections come
     /// from scenarios, and the nodes get no fault that they do not claim to tolerate.
     pub varies_default_mix: bool,
@@ -61,7 +61,7 @@ impl NodeSettings {
         default_nodes: 5,
         nemesis_overrides: &[],
         fault_gap_permille: 1000,
-        uses_server_fault_mix: false,
+        max_setup_clients: usize::MAX,
         varies_default_mix: true,
         has_parameters: true,
         reads_clock_when_idle: false,

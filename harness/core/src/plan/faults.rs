@@ -21,22 +21,31 @@ use rand_chacha::ChaCha8Rng;
 
 use super::case::Case;
 use super::default_mix::ScenarioLoad;
-use super::{BadConfig, Config, to_millis};
-use crate::deployment::{Simulated, Slot};
+use super::{BadConfig, Config, Latency, to_millis};
+use crate::deployment::{Simulated, Slot, Timing};
 use crate::registry::Registry;
 
 /// Ends the search for a swarm with faults, which a system that claims no faults never gets.
 const MAX_SWARM_DRAWS: usize = 100;
 
-/// Plans the faults of a run. Rust nodes have no lists of scenarios, so they keep the provided methods.
+/// Plans the faults of a run, and the load and the links that suit them. Rust nodes keep the provided methods.
 pub trait Planner: Sync {
     /// Generates the faults of a plan.
     fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig>;
 
-    /// Returns the load that suits the faults of `seed`, if `nemeses` stands for a list of scenarios.
-    fn scenario_load(&self, _: &Registry, _: &System, _seed: u64, _nemeses: &str) -> Option<ScenarioLoad> {
-        None
+    /// Returns the default nemeses of `seed`, given its `mix` and the number of earlier seeds with the same workload.
+    fn default_nemeses(&self, _: &Registry, _: &System, _seed: u64, _visit_index: u64, mix: String) -> String {
+        mix
     }
+
+    /// Returns the load that suits the `nemeses` of `seed`.
+    fn default_load(&self, _: &Registry, _: &System, _seed: u64, _nemeses: &str) -> ScenarioLoad {
+        let Config { time_limit, clients, rate, .. } = Config::default();
+        ScenarioLoad { duration: time_limit, clients, rate }
+    }
+
+    /// Replaces the generated latency of each link that has a fixed one.
+    fn fix_latencies(&self, _: &FaultRequest<'_>, _: &Timing, _: &mut [Latency]) {}
 
     /// Returns the number of seeds that cover every scenario, if the faults of the case are one of a list of scenarios.
     fn count_scenarios(&self, _: &Case) -> Option<u64> {

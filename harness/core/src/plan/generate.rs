@@ -5,7 +5,7 @@
 use netsplit_checker::data::DataType;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
-use netsplit_nemesis::{CLIENTS, NONE, Nemesis};
+use netsplit_nemesis::{NONE, Nemesis};
 use netsplit_runtime::behavior::LATEST_FORMAT;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Level, Offer};
@@ -71,12 +71,13 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let scripts = generator.scripts(&shape);
     let phases = generator.outer_phases(&shape, &scripts);
 
-    let latencies = config.latency.generate(seed, &cluster);
+    let mut latencies = config.latency.generate(seed, &cluster);
     let nemesis = generator.nemesis_names();
     let mut timing = generator.timing(&latencies, &phases);
     timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
 
     let request = FaultRequest { seed, config, system: variant.system, cluster, registry, nemeses: requested.clone() };
+    planner(registry).fix_latencies(&request, &timing, &mut latencies);
     let faults = planner(registry).generate_faults(request)?;
 
     let mut plan = Plan {
@@ -89,7 +90,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         cluster: registry.cluster().cloned(),
         nodes,
         tick_ms: timing.tick_ms,
-        latencies: generator.with_fixed_latencies(latencies, &timing),
+        latencies,
         start_ms: 0,
         length_ms: to_millis(config.time_limit),
         quiet_ms: to_millis(timing.settle_time),
@@ -207,8 +208,8 @@ impl Generator<'_> {
 
         // A longer run has more links, and the clients must create all of them.
         if self.workload.needs.contains(&Offer::Links) {
-            let links_per_client =
-                phases.setup.len().div_ceil(self.registry.deployment().setup_clients(self.config.clients));
+            let setup_clients = self.config.clients.min(node_kind.settings().max_setup_clients);
+            let links_per_client = phases.setup.len().div_ceil(setup_clients);
             let extra_links = u32::try_from(links_per_client.saturating_sub(LINKS_IN_SETUP_TIME)).unwrap_or(u32::MAX);
             timing.startup_time += (TIME_PER_EXTRA_LINK * scale).saturating_mul(extra_links);
         }
@@ -232,20 +233,5 @@ impl Generator<'_> {
             if has_key_per_object { keys(scripts).len() } else { scripts.iter().map(Vec::len).sum::<usize>() / 2 };
         let key_count = u32::try_from(key_count).unwrap_or(u32::MAX);
         CATCH_UP_TIME_PER_KEY.saturating_mul(key_count).min(2 * self.config.time_limit)
-    }
-
-    /// Replaces the generated latency of each link for which the nodes' config prescribes one.
-    fn with_fixed_latencies(&self, mut latencies: Vec<Latency>, timing: &Timing) -> Vec<Latency> {
-        let mut node_link_ms = timing.node_link_ms;
-        if self.registry.deployment().application().local_network && self.config.latency.is_default() {
-            node_link_ms.get_or_insert(0);
-        }
-
-        for link in &mut latencies {
-            // The clients are always the second host of their links.
-            let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { node_link_ms };
-            link.ms = fixed_ms.unwrap_or(link.ms);
-        }
-        latencies
     }
 }

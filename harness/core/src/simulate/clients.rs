@@ -108,7 +108,7 @@ impl ClientTask {
 
     /// Returns this client's share of the operations of the setup or of the final reads.
     fn share<T, I: Iterator<Item = T>>(&self, plan: &Plan, operations: I) -> impl Iterator<Item = T> + use<T, I> {
-        let share_count = plan.deployment().setup_clients(self.client_count);
+        let share_count = self.client_count.min(plan.settings().max_setup_clients);
         let index = self.index;
         operations.skip(index).step_by(share_count).take_while(move |_| index < share_count)
     }

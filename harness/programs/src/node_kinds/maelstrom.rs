@@ -50,7 +50,6 @@ impl NodeKind for MaelstromNodes<'_> {
         NodeSettings {
             nemesis_overrides: &[PARTITION],
             fault_gap_permille: self.options.healthy_period_permille(),
-            uses_server_fault_mix: false,
             has_tcp_backoff: false,
             diagnoses_config: false,
             checks_exits: false,

@@ -17,6 +17,10 @@ use crate::config_types::{Links, ProgramCluster, ProgramsNotAllowedError, Recove
 use crate::node_kinds::InstalledPrograms;
 use crate::view::{ClusterView, RunContext};
 
+/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
+/// exhaust the connection pool of a service that handles the workload.
+const MAX_SETUP_CLIENTS: usize = 8;
+
 impl ClusterView<'_> {
     /// Returns the `[links]` table if `workload` sends all of its requests.
     fn whole_api(&self, workload: &Workload) -> Option<&Links> {
@@ -52,7 +56,7 @@ impl NodeKind for ClusterView<'_> {
             default_nodes: self.default_node_count(),
             nemesis_overrides: &[],
             fault_gap_permille: 1000,
-            uses_server_fault_mix: true,
+            max_setup_clients: if self.application.links.is_some() { MAX_SETUP_CLIENTS } else { usize::MAX },
             varies_default_mix: false,
             has_parameters: false,
             reads_clock_when_idle: true,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_nemesis::application::{APPLICATION, COMMAND};
+use netsplit_nemesis::application::COMMAND;
 use netsplit_nemesis::chain::CHAIN;
 use netsplit_nemesis::depose::DEPOSE;
 use netsplit_nemesis::disk_speeds::DISK_SPEEDS;
@@ -18,11 +18,12 @@ use netsplit_runtime::system::System;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 
-use super::nemeses::{FaultScope, has_family, server_nemeses, with_interleaving};
+use super::nemeses::{FaultScope, has_family};
 use super::size::{example_duration, example_nodes};
 use super::workloads::WorkloadTurn;
-use super::{default_duration, default_load, uses_application_faults};
+use super::{default_duration, default_load};
 use crate::plan::Config;
+use crate::plan::faults::planner;
 use crate::registry::Registry;
 use crate::system_name::SystemName;
 
@@ -104,15 +105,8 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
         nemesis = format!("{nemesis},{}", COMMAND.name);
     }
 
-    // Real programs are too slow for so many combinations, so they follow shorter lists.
-    if registry.node_kind().settings().uses_server_fault_mix {
-        nemesis = server_nemeses(system, turn.visit_index);
-    }
-    let nemesis = match &given.nemesis {
-        Some(nemesis) => nemesis.clone(),
-        None if uses_application_faults(registry) => APPLICATION.name.to_owned(),
-        None => with_interleaving(system, seed, nemesis),
-    };
+    let nemesis = planner(registry).default_nemeses(registry, system, seed, turn.visit_index, nemesis);
+    let nemesis = given.nemesis.clone().unwrap_or(nemesis);
 
     // The load varies for every Rust system, but the size varies only for the examples.
     let (mut clients, mut rate) = default_load(registry, system, seed, &nemesis);

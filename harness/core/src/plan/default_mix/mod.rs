@@ -2,8 +2,7 @@
 //! that the system claims to tolerate. Ping-pong and the link shorteners also get partitions and crashes.
 //!
 //! A bug often appears only with a specific workload and a specific kind of fault, in a world with slow disks or small
-//! thresholds. `choose_config` makes all these choices. A real server gets other faults on each *visit* to a workload, and an
-//! application gets one scenario of a few faults per seed.
+//! thresholds. `choose_config` makes all these choices.
 
 mod choices;
 mod nemeses;
@@ -22,13 +21,15 @@ use netsplit_nemesis::partition::PARTITION;
 use netsplit_nemesis::swarm::SWARM;
 use netsplit_runtime::system::{Offer, System};
 
-use crate::config::{ProgramCluster, drills};
+use crate::config::drills;
 use crate::hooks::Hooks;
 use crate::plan::Config;
 use crate::plan::faults::planner;
 use crate::registry::Registry;
 #[doc(hidden)]
 pub use choices::{Given, choose_config};
+#[doc(hidden)]
+pub use nemeses::join_tolerated_nemeses;
 use nemeses::tolerates_all;
 pub(crate) use size::is_example;
 #[doc(hidden)]
@@ -77,21 +78,13 @@ pub struct ScenarioLoad {
 
 /// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
 pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
-    if let Some(load) = planner(registry).scenario_load(registry, system, seed, nemeses) {
-        return load.duration;
-    }
-
-    Config::default().time_limit + registry.deployment().get(ProgramCluster::lead_in)
+    planner(registry).default_load(registry, system, seed, nemeses).duration
 }
 
 /// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
 pub fn default_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> (usize, u32) {
-    if let Some(load) = planner(registry).scenario_load(registry, system, seed, nemeses) {
-        return (load.clients, load.rate);
-    }
-
-    let config = Config::default().with_default_load(seed, registry);
-    (config.clients, config.rate)
+    let load = planner(registry).default_load(registry, system, seed, nemeses);
+    (load.clients, load.rate)
 }
 
 /// Returns the default nemeses under which a campaign runs each workload of `system`: a swarm of the tolerated faults,

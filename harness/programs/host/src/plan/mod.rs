@@ -4,28 +4,31 @@
 //! |---|---|
 //! | `application` | Chooses the scenario of each seed for an application. |
 //! | `call_faults`, `program_faults` | Generate the faults that depend on observed calls or on the config. |
+//! | `default_faults` | Lists the faults of consecutive seeds for a server. |
 //! | `outages`, `targeting` | Adjust generated faults to small clusters and to the config's restrictions. |
 //! | `drills` | Plans the short runs of `netsplit grade`. |
 
 mod application;
 mod call_faults;
+mod default_faults;
 mod drills;
 mod outages;
 mod program_faults;
 mod targeting;
 
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::deployment::Server;
+use netsplit_core::deployment::{Server, Timing};
 use netsplit_core::plan::case::Case;
-use netsplit_core::plan::default_mix::ScenarioLoad;
+use netsplit_core::plan::default_mix::{ScenarioLoad, uses_application_faults};
 use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults, Planner, number_steps};
-use netsplit_core::plan::{BadConfig, Config, to_millis};
+use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, to_millis};
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::APPLICATION;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 
 use crate::plan::application::SeedScenario;
+use crate::plan::default_faults::{server_nemeses, with_interleaving};
 use crate::plan::targeting::Targeting;
 
 /// Plans the runs of a config.
@@ -35,7 +38,7 @@ impl Planner for ProgramPlanner {
     /// Generates the faults of the nemeses and of the config, and aims them at the hosts that the config allows.
     fn generate_faults(&self, mut request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
         let FaultRequest { seed, config, system, registry, .. } = request;
-        let programs = registry.cluster().expect("a registry without a config plans simulated runs");
+        let programs = config_of(registry);
         if registry.node_kind().server().is_none() {
             request.reject_configured_nemeses()?;
         }
@@ -66,23 +69,50 @@ impl Planner for ProgramPlanner {
         Ok(faults)
     }
 
-    /// Returns the load for the scenario of `seed`, if `nemeses` selects the scenarios of an application.
-    fn scenario_load(&self, registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Option<ScenarioLoad> {
-        if nemeses != APPLICATION.name {
-            return None;
+    fn default_nemeses(
+        &self,
+        registry: &Registry,
+        system: &System,
+        seed: u64,
+        visit_index: u64,
+        mix: String,
+    ) -> String {
+        if uses_application_faults(registry) {
+            return APPLICATION.name.to_owned();
         }
 
-        let programs = registry.cluster()?;
-        let scenario = SeedScenario::choose(seed, programs, system, &programs.all_nodes());
+        let is_server = config_of(registry).maelstrom.is_none();
+        with_interleaving(system, seed, if is_server { server_nemeses(system, visit_index) } else { mix })
+    }
 
+    fn default_load(&self, registry: &Registry, system: &System, seed: u64, nemeses: &str) -> ScenarioLoad {
+        let programs = config_of(registry);
         let load_of = |seed| {
             let config = Config::default().with_default_load(seed, registry);
             (config.clients, config.rate)
         };
+        if nemeses != APPLICATION.name {
+            let (clients, rate) = load_of(seed);
+            return ScenarioLoad { duration: Config::default().time_limit + programs.lead_in(), clients, rate };
+        }
+
+        let scenario = SeedScenario::choose(seed, programs, system, &programs.all_nodes());
         // Seed 0 has the load that the config describes.
         let (clients, rate) = scenario.preferred_load(load_of(seed), load_of(0));
+        ScenarioLoad { duration: scenario.preferred_length(programs.lead_in()), clients, rate }
+    }
 
-        Some(ScenarioLoad { duration: scenario.preferred_length(programs.lead_in()), clients, rate })
+    fn fix_latencies(&self, request: &FaultRequest<'_>, timing: &Timing, latencies: &mut [Latency]) {
+        let mut node_link_ms = timing.node_link_ms;
+        if config_of(request.registry).application.local_network && request.config.latency.is_default() {
+            node_link_ms.get_or_insert(0);
+        }
+
+        for link in latencies {
+            // The clients are always the second host of their links.
+            let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { node_link_ms };
+            link.ms = fixed_ms.unwrap_or(link.ms);
+        }
     }
 
     /// Returns the number of seeds that cover every scenario, if the faults of `case` are a scenario of an application.
@@ -94,6 +124,10 @@ impl Planner for ProgramPlanner {
     fn finish_case(&self, case: Case) -> Result<Case, BadConfig> {
         drills::apply(case)
     }
+}
+
+fn config_of(registry: &Registry) -> &ProgramCluster {
+    registry.cluster().expect("a registry without a config plans simulated runs")
 }
 
 /// Generates the faults of the nemeses that also apply to Rust nodes, with times that suit the programs.
