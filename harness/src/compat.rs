@@ -31,7 +31,7 @@ pub mod campaign {
     pub use netsplit_campaign::findings::{changes as since, known_issues as accepted, outcome, tally};
     pub use netsplit_campaign::output::{github, junit, summary};
     pub use netsplit_campaign::specification::{canary, options as file, scenarios as cells, shard, spec, tasks};
-    pub use netsplit_campaign::{CampaignError, merge, regressions, run};
+    pub use netsplit_campaign::{CampaignError, merge, regressions, run, statistics};
 
     /// Groups the failing runs of a campaign.
     pub mod findings {

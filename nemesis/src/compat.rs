@@ -2,7 +2,10 @@
 //!
 //! The crate root re-exports the top-level items. Each `*_aliases` module is re-exported by the module that it names.
 
-use crate::Fault;
+use turmoil::Sim;
+
+use crate::inject::{Injector, Machines};
+use crate::{Fault, Step};
 
 pub use crate::message_faults as weather;
 #[expect(deprecated, reason = "re-exports a deprecated name")]
@@ -91,7 +94,7 @@ pub(crate) mod in_uneven_disks {
 }
 
 #[doc(hidden)]
-impl crate::Fault {
+impl Fault {
     pub fn aimed_at(&self, leader: Option<&str>) -> Vec<String> {
         self.resolve_targets(leader)
     }
@@ -144,7 +147,7 @@ impl crate::Cluster {
 }
 
 #[doc(hidden)]
-impl crate::Step {
+impl Step {
     pub fn pulses(&self, phase_end_ms: u64) -> Vec<(u64, u64)> {
         self.active_intervals(phase_end_ms)
     }
@@ -158,7 +161,7 @@ impl crate::Step {
     }
 
     #[must_use]
-    pub fn begun(&self, at_ms: u64) -> crate::Step {
+    pub fn begun(&self, at_ms: u64) -> Step {
         self.with_actual_start(at_ms)
     }
 }
@@ -185,4 +188,35 @@ pub(crate) mod in_inject {
 /// Old names of items in `crate::message_faults`.
 pub(crate) mod in_message_faults {
     pub use crate::message_faults::LATE_MESSAGES as LATE;
+}
+
+#[doc(hidden)]
+impl<M: Machines> Injector<M> {
+    pub fn meets_a_sync(&self, step: &Step) -> bool {
+        self.is_trigger_met(step)
+    }
+
+    pub fn look_again(&self) {
+        self.clear_in_flight();
+    }
+
+    pub fn aim(&mut self, step: &Step, now_ms: u64) -> Vec<String> {
+        self.resolve_targets(step, now_ms)
+    }
+
+    pub fn aimed(&self, step: &Step) -> Vec<String> {
+        self.resolved_targets(step)
+    }
+
+    pub fn exited(&mut self, sim: &mut Sim<'_>, host: &str) {
+        self.mark_exited(sim, host);
+    }
+
+    pub fn bury(&mut self, sim: &mut Sim<'_>, host: &str) {
+        self.kill_permanently(sim, host);
+    }
+
+    pub fn revive(&mut self, sim: &mut Sim<'_>, host: &str) {
+        self.restart_exited(sim, host);
+    }
 }

@@ -2,7 +2,11 @@
 //!
 //! The crate root re-exports the top-level items. Each `*_aliases` module is re-exported by the module that it names.
 
-use crate::membership::Membership;
+use std::sync::Arc;
+
+use netsplit_runtime::net::peers::{Message, Peers};
+
+use crate::membership::{Heartbeat, Membership};
 
 pub use netsplit_runtime::{
     call, clock, dice, disk, gate, http, journal, json, monitor, peers, redis_host, rpc, story, weather, wire,
@@ -59,27 +63,40 @@ pub(crate) mod in_system {
 
 impl crate::hash_ring::HashRing {
     #[doc(hidden)]
-    pub fn of(nodes: &[std::sync::Arc<str>]) -> crate::hash_ring::HashRing {
+    pub fn of(nodes: &[Arc<str>]) -> crate::hash_ring::HashRing {
         Self::new(nodes)
     }
 }
 
 #[doc(hidden)]
-impl crate::membership::Membership {
-    pub fn heard(
-        &self,
-        from: std::sync::Arc<str>,
-        heartbeat: crate::membership::Heartbeat,
-    ) -> crate::membership::Heartbeat {
+impl Membership {
+    pub fn heard(&self, from: Arc<str>, heartbeat: Heartbeat) -> Heartbeat {
         self.handle_heartbeat(from, heartbeat)
     }
 
-    pub fn up(&self) -> Vec<std::sync::Arc<str>> {
+    pub fn up(&self) -> Vec<Arc<str>> {
         self.live_peers()
     }
 
-    pub fn known(&self) -> std::collections::BTreeSet<std::sync::Arc<str>> {
+    pub fn known(&self) -> std::collections::BTreeSet<Arc<str>> {
         self.known_nodes()
+    }
+
+    pub async fn watch<F, Fut>(self, send_heartbeat: F)
+    where
+        F: Fn(Arc<str>, Heartbeat) -> Fut + Clone + 'static,
+        Fut: Future<Output = Result<Heartbeat, call::CallError>> + 'static,
+    {
+        self.run_heartbeats(send_heartbeat).await;
+    }
+
+    pub async fn watch_through<Q: Message, R: Message>(
+        self,
+        peers: Peers<Q, R>,
+        to_request: fn(Heartbeat) -> Q,
+        from_response: fn(R) -> Option<Heartbeat>,
+    ) {
+        self.run_heartbeats_over(peers, to_request, from_response).await;
     }
 }
 

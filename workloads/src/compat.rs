@@ -1,5 +1,7 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
+use netsplit_checker::Checker;
+
 /// Old names of items in `crate`.
 pub(crate) mod in_root {
     pub use crate::ConsistencyGuarantee as Promise;
@@ -73,5 +75,10 @@ impl crate::ConsistencyGuarantee {
     #[doc(hidden)]
     pub fn of_transactions(self) -> netsplit_checker::txn::Model {
         self.transaction_model()
+    }
+
+    #[doc(hidden)]
+    pub fn of_registers(self, linearizability_checker: impl Checker + 'static) -> Vec<Box<dyn Checker>> {
+        self.register_checkers(linearizability_checker)
     }
 }

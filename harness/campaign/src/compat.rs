@@ -12,7 +12,7 @@ use crate::findings::known_issues::{KnownIssue, KnownIssueReport};
 use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
 use crate::findings::tally::Tally;
 use crate::findings::{Finding, FirstRun, PendingFinding};
-use crate::jobs::Jobs;
+use crate::jobs::{Jobs, JobsError};
 use crate::output::github::{Artifact, Issue};
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
@@ -376,5 +376,25 @@ impl Campaign {
         on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome> {
         self.run_with_baseline(baseline, jobs, on_event)
+    }
+}
+
+#[doc(hidden)]
+impl Jobs<'_> {
+    pub fn all<I: Sync, T: Send, E: Send>(
+        &self,
+        items: &[I],
+        work: impl Fn(&I) -> Result<T, E> + Sync,
+    ) -> Result<Vec<T>, JobsError<E>> {
+        self.try_map(items, work)
+    }
+
+    pub fn in_order<T: Send>(
+        &self,
+        numbers: std::ops::Range<u64>,
+        work: impl Fn(u64) -> T + Sync,
+        on_result: impl FnMut(u64, T) -> bool,
+    ) {
+        self.for_each_ordered(numbers, work, on_result);
     }
 }

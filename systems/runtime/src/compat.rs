@@ -3,8 +3,10 @@
 //! The crate root re-exports the top-level items. Each `*_aliases` module is re-exported by the module that it names.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::net::conditions::{LinkConditions, MessageFaultCounts};
+use crate::net::peers::{Message, Peers};
 use crate::node::Node;
 use crate::node::journal::JournalError;
 use crate::node::monitor::{InvariantMonitor, Violation};
@@ -201,12 +203,12 @@ impl crate::net::conditions::Conditions {
 }
 
 #[doc(hidden)]
-impl crate::net::conditions::LinkConditions {
-    pub fn perfect(seed: u64) -> crate::net::conditions::LinkConditions {
+impl LinkConditions {
+    pub fn perfect(seed: u64) -> LinkConditions {
         Self::without_faults(seed)
     }
 
-    pub fn set_passage(&self, from: &str, to: &str, state: crate::net::packets::Passage, delay: std::time::Duration) {
+    pub fn set_passage(&self, from: &str, to: &str, state: crate::net::packets::Passage, delay: Duration) {
         self.set_link_state(from, to, state, delay);
     }
 }
@@ -251,7 +253,7 @@ impl crate::net::Net {
         self.is_throttled(from, to)
     }
 
-    pub fn packet_arrived(&self, now: std::time::Duration, packet: &crate::net::packets::Packet<'_>) {
+    pub fn packet_arrived(&self, now: Duration, packet: &crate::net::packets::Packet<'_>) {
         self.record_packet_arrival(now, packet);
     }
 }
@@ -277,11 +279,11 @@ impl crate::node::clock::Clock {
         self.skew_ms()
     }
 
-    pub fn drift(&self, ppm: i64, now: std::time::Duration) {
+    pub fn drift(&self, ppm: i64, now: Duration) {
         self.set_drift(ppm, now);
     }
 
-    pub fn reading(time_source: fn() -> std::time::Duration) -> crate::node::clock::Clock {
+    pub fn reading(time_source: fn() -> Duration) -> crate::node::clock::Clock {
         Self::from_time_source(time_source)
     }
 
@@ -292,14 +294,14 @@ impl crate::node::clock::Clock {
 
 impl crate::node::disk::Disk {
     #[doc(hidden)]
-    pub fn on(medium: std::sync::Arc<dyn crate::node::disk::StorageBackend>) -> crate::node::disk::Disk {
+    pub fn on(medium: Arc<dyn crate::node::disk::StorageBackend>) -> crate::node::disk::Disk {
         Self::new(medium)
     }
 }
 
 #[doc(hidden)]
 impl crate::node::disk::SimulatedDisk {
-    pub fn with_syncs_of(sync_latency: std::time::Duration) -> crate::node::disk::SimulatedDisk {
+    pub fn with_syncs_of(sync_latency: Duration) -> crate::node::disk::SimulatedDisk {
         Self::with_sync_latency(sync_latency)
     }
 
@@ -324,57 +326,77 @@ impl crate::node::disk::SimulatedDisk {
     }
 }
 
-impl crate::node::Node {
+impl Node {
     #[doc(hidden)]
-    pub fn everyone(&self) -> Vec<std::sync::Arc<str>> {
+    pub fn everyone(&self) -> Vec<Arc<str>> {
         self.all_nodes()
     }
 }
 
 #[doc(hidden)]
-impl crate::node::monitor::InvariantMonitor {
-    pub fn lead(&self, node: &std::sync::Arc<str>, term: u64) {
+impl InvariantMonitor {
+    pub fn lead(&self, node: &Arc<str>, term: u64) {
         self.record_leader(node, term);
     }
 
-    pub fn elected(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
+    pub fn elected(&self, node: &Arc<str>, term: u64, majority: usize) {
         self.record_election(node, term, majority);
     }
 
-    pub fn chosen(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
+    pub fn chosen(&self, node: &Arc<str>, term: u64, majority: usize) {
         self.record_election_without_self_vote(node, term, majority);
     }
 
-    pub fn follow(&self, node: &std::sync::Arc<str>) {
+    pub fn follow(&self, node: &Arc<str>) {
         self.record_follower(node);
     }
 
-    pub fn commit(&self, node: &std::sync::Arc<str>, index: u64, term: u64) {
+    pub fn commit(&self, node: &Arc<str>, index: u64, term: u64) {
         self.record_commit(node, index, term);
     }
 
-    pub fn vote(&self, voter: &std::sync::Arc<str>, term: u64, candidate: &std::sync::Arc<str>) {
+    pub fn vote(&self, voter: &Arc<str>, term: u64, candidate: &Arc<str>) {
         self.record_vote(voter, term, candidate);
     }
 
-    pub fn remember(&self, voter: &std::sync::Arc<str>, term: u64, candidate: Option<&std::sync::Arc<str>>) {
+    pub fn remember(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
         self.check_recovered_vote(voter, term, candidate);
     }
 
-    pub fn agree(&self, node: &std::sync::Arc<str>, kind: &'static str, key: String, value: &str) {
+    pub fn agree(&self, node: &Arc<str>, kind: &'static str, key: String, value: &str) {
         self.check_agreement(node, kind, key, value);
     }
 
-    pub fn rely(&self, node: &std::sync::Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
+    pub fn rely(&self, node: &Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
         self.record_acknowledged(node, kind, key, version);
     }
 
-    pub fn commit_in(&self, node: &std::sync::Arc<str>, index: u64, term: u64, current_term: u64) {
+    pub fn commit_in(&self, node: &Arc<str>, index: u64, term: u64, current_term: u64) {
         self.record_commit_in_term(node, index, term, current_term);
     }
 
-    pub fn ended(&self, node: &std::sync::Arc<str>) {
+    pub fn ended(&self, node: &Arc<str>) {
         self.record_process_reset(node);
+    }
+
+    pub fn role(&self, node: &Arc<str>, role: impl Into<String>) {
+        self.record_role(node, role);
+    }
+
+    pub fn holds(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
+        self.record_value(node, key, value);
+    }
+
+    pub fn log_of(&self, node: &Arc<str>, term: u64, last_index: u64, term_at: impl Fn(u64) -> Option<u64>) {
+        self.check_log(node, term, last_index, term_at);
+    }
+
+    pub fn leads_with(&self, node: &Arc<str>, term: u64, term_at: impl Fn(u64) -> Option<u64>) {
+        self.check_leader_log(node, term, term_at);
+    }
+
+    pub fn recover(&self, node: &Arc<str>, kind: &'static str, version: impl Fn(&str) -> Option<(u64, u64)>) {
+        self.check_recovered(node, kind, version);
     }
 }
 
@@ -384,7 +406,7 @@ impl crate::node::pause::PauseGate {
         Self::for_host(host)
     }
 
-    pub fn present_host() -> Option<std::sync::Arc<str>> {
+    pub fn present_host() -> Option<Arc<str>> {
         Self::current_host()
     }
 
@@ -399,6 +421,10 @@ impl crate::node::pause::PauseGate {
     pub fn is_shut(&self) -> bool {
         self.is_paused()
     }
+
+    pub async fn guard<T>(self, process: futures::future::LocalBoxFuture<'static, T>) -> T {
+        self.run_gated(process).await
+    }
 }
 
 #[doc(hidden)]
@@ -411,11 +437,7 @@ impl crate::redis::EmbeddedRedis {
     }
 
     #[must_use]
-    pub fn shown_on(
-        self,
-        monitor: &crate::node::monitor::InvariantMonitor,
-        host: &std::sync::Arc<str>,
-    ) -> crate::redis::EmbeddedRedis {
+    pub fn shown_on(self, monitor: &InvariantMonitor, host: &Arc<str>) -> crate::redis::EmbeddedRedis {
         self.with_monitor(monitor, host)
     }
 }
@@ -494,11 +516,7 @@ pub(crate) mod in_node_clock {
 
 impl crate::clients::shortener::LinkClient<'_> {
     #[doc(hidden)]
-    pub async fn redirects(
-        &mut self,
-        node: &std::sync::Arc<str>,
-        code: &str,
-    ) -> Result<u64, crate::net::call::CallError> {
+    pub async fn redirects(&mut self, node: &Arc<str>, code: &str) -> Result<u64, crate::net::call::CallError> {
         self.redirect_count(node, code).await
     }
 }
@@ -513,5 +531,20 @@ impl crate::net::http::Client {
     #[must_use]
     pub fn fork(&self) -> crate::net::http::Client {
         self.clone_without_connections()
+    }
+}
+
+#[doc(hidden)]
+impl<Q: Message, R: Message> Peers<Q, R> {
+    pub fn of(node: &Node) -> Self {
+        Self::new(node)
+    }
+
+    pub async fn ask(&self, peer: &Arc<str>, request: Q, timeout: Duration) -> Result<R, call::CallError> {
+        self.request(peer, request, timeout).await
+    }
+
+    pub async fn tell(&self, peer: &Arc<str>, message: Q, timeout: Duration) {
+        self.send_one_way(peer, message, timeout).await;
     }
 }

@@ -32,3 +32,18 @@ impl crate::maelstrom::Maelstrom {
         self.into_cluster(command, nodes)
     }
 }
+
+#[doc(hidden)]
+impl<P: crate::template::TemplateContext> crate::template::Template<P> {
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.placeholder_names()
+    }
+
+    pub fn nodes(&self) -> impl Iterator<Item = &str> {
+        self.referenced_nodes()
+    }
+
+    pub fn fill(&self, lookup: impl Fn(&str) -> String) -> String {
+        self.expand(lookup)
+    }
+}
