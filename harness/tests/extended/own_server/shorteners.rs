@@ -281,7 +281,8 @@ fn each_setting_of_the_example_changes_exactly_its_own_cells() {
     );
 
     for (setting, expected_rows) in [
-        ("SYNCHRONOUS_COMMIT", vec!["Guarantee", "Lost writes"]),
+        // The search reads each link after the crash, and a read that misses an acknowledged write is stale.
+        ("SYNCHRONOUS_COMMIT", vec!["Guarantee", "Lost writes", "Stale reads"]),
         ("CHECK_CACHE", vec!["Guarantee", "Stale reads"]),
         // The second claim replaces the link that the first one stored.
         ("ATOMIC_CLAIMS", vec!["Guarantee", "Lost writes", "Alias given twice"]),
