@@ -33,7 +33,8 @@ pub trait Planner: Sync {
     /// Generates the faults of a plan.
     fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig>;
 
-    /// Returns the default nemeses of `seed`, given its `mix` and the number of earlier seeds with the same workload.
+    /// Returns the default nemeses of `seed`. `mix` has the nemeses that a Rust system gets, and `visit_index` is the
+    /// number of earlier seeds with the same workload.
     fn default_nemeses(&self, _: &Registry, _: &System, _seed: u64, _visit_index: u64, mix: String) -> String {
         mix
     }
