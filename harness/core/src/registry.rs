@@ -2,7 +2,7 @@
 //! define additional entries in their own crate and build a [`Registry`] from them.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use netsplit_nemesis::Nemesis;
 use netsplit_runtime::catalog::Catalog;
@@ -74,14 +74,16 @@ impl Tables {
 impl Registry {
     /// Creates a registry with all built-in systems, workloads and nemeses.
     pub fn builtin() -> Registry {
-        let catalog = Catalog::linked();
-        let registry = Registry::new(catalog.systems);
-        registry.modify(|tables| {
-            tables.buggy_variants.extend(catalog.buggy_variants);
-            tables.unlisted_systems.extend(catalog.unlisted);
-            tables.designs.extend(catalog.designs);
-            tables.builtin_servers = plugin::built_in_servers();
-        })
+        static BUILTIN: LazyLock<Registry> = LazyLock::new(|| {
+            let catalog = Catalog::linked();
+            Registry::new(catalog.systems).modify(|tables| {
+                tables.buggy_variants.extend(catalog.buggy_variants);
+                tables.unlisted_systems.extend(catalog.unlisted);
+                tables.designs.extend(catalog.designs);
+                tables.builtin_servers = plugin::built_in_servers();
+            })
+        });
+        BUILTIN.clone()
     }
 
     /// Creates a registry with `systems` and the built-in workloads and nemeses. The first system is the default.
