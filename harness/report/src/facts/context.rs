@@ -20,8 +20,10 @@ use netsplit_runtime::causes::Parents;
 use super::account::operations::written_value;
 use super::account::{Account, Miss};
 use super::attribution::Attribution;
+use super::plan_command::{CommandMatch, infer_config, reconstruct_command};
 use crate::judge::signature::RECOVERY_CHECKER;
 use crate::judge::{Overall, Results};
+use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::{Frequency, Report};
@@ -57,6 +59,7 @@ pub struct ReportContext<'a> {
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
     miss: OnceCell<Option<Miss>>,
+    inferred_config: OnceCell<Option<Config>>,
 }
 
 impl<'a> ReportContext<'a> {
@@ -82,6 +85,7 @@ impl<'a> ReportContext<'a> {
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
             miss: OnceCell::new(),
+            inferred_config: OnceCell::new(),
         }
     }
 
@@ -131,6 +135,12 @@ impl<'a> ReportContext<'a> {
     pub(crate) fn miss(&self, evidence: &Evidence) -> Option<&Miss> {
         self.counterexample().filter(|(_, first)| *first == evidence)?;
         self.miss.get_or_init(|| self.account()?.miss).as_ref()
+    }
+
+    /// Returns the command that runs this plan, or similar plans, on `system` with `seeds`.
+    pub(crate) fn command(&self, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
+        let config = self.inferred_config.get_or_init(|| infer_config(self.case));
+        reconstruct_command(self.case, config.as_ref(), system, seeds)
     }
 
     /// Returns the first operation that wrote a value.

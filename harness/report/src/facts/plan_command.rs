@@ -18,16 +18,20 @@ pub(crate) enum CommandMatch {
     Approximate,
 }
 
-/// Returns the command that generates this plan, with `system` and `seeds` substituted. If no command generates the
-/// plan, returns a command for similar plans.
+/// Returns the command that generates this plan from `config`, with `system` and `seeds` substituted. Without a config,
+/// returns a command for similar plans.
 ///
 /// Returns `None` if the plan, which is untrusted input, names nemeses that no command accepts.
-pub(crate) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
+pub(crate) fn reconstruct_command(
+    case: &Case,
+    config: Option<&Config>,
+    system: &str,
+    seeds: &str,
+) -> Option<(CommandMatch, String)> {
     let nemeses = case.registry.parse_nemesis_list(&case.nemesis).ok()?;
     let nemesis_list = nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+");
-    let config = infer_config(case);
     let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
-    let run_size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
+    let run_size = config.map(|config| (config.time_limit, config.rate, config.clients));
     let node_kind = case.node_kind();
     let selection = RunSelection { load_params: run_size, nemesis: &nemesis_list, seeds };
     if let Some(command_line) = node_kind.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
@@ -41,7 +45,7 @@ pub(crate) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Opt
 
 /// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
 /// plan.
-fn infer_config(case: &Case) -> Option<Config> {
+pub(super) fn infer_config(case: &Case) -> Option<Config> {
     let length_ms = case.length_ms.checked_sub(case.start_ms).filter(|length_ms| *length_ms > 0)?;
     let (gap_count, active_ms) = measure_load(case);
     let rate_for = |gap_count: u64| u32::try_from((gap_count * 1000 + active_ms / 2) / active_ms.max(1)).ok();
@@ -103,6 +107,10 @@ mod tests {
     use super::*;
     use crate::registry::Registry;
 
+    fn command_for(case: &Case) -> Option<(CommandMatch, String)> {
+        reconstruct_command(case, infer_config(case).as_ref(), "redis", "4")
+    }
+
     #[test]
     fn command_is_exact_for_a_generated_plan_and_approximate_for_an_edited_plan() {
         for (workload, nemesis, stops_nodes, seconds) in [
@@ -119,7 +127,7 @@ mod tests {
                 ..Config::default()
             };
             let mut case = Case::generate(4, &config, &Registry::builtin()).unwrap();
-            let (command_match, command_line) = reconstruct_command(&case, "redis", "4").unwrap();
+            let (command_match, command_line) = command_for(&case).unwrap();
             assert_eq!(command_match, CommandMatch::Exact);
             assert!(
                 command_line.contains(&format!("--duration {seconds}s"))
@@ -133,7 +141,7 @@ mod tests {
             case.plan.scripts[0].pop();
             let nemesis = nemesis.replace(',', "+");
             let expected = format!("netsplit run redis --workload {workload} --nemesis {nemesis} --seed 4");
-            assert_eq!(reconstruct_command(&case, "redis", "4"), Some((CommandMatch::Approximate, expected)));
+            assert_eq!(command_for(&case), Some((CommandMatch::Approximate, expected)));
         }
     }
 }

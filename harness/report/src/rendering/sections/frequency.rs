@@ -1,7 +1,7 @@
 //! The report section that shows how often other seeds produce the same result.
 
 use crate::facts::context::ReportContext;
-use crate::facts::plan_command::{CommandMatch, reconstruct_command};
+use crate::facts::plan_command::CommandMatch;
 use crate::judge::Overall;
 use crate::rendering::document::{Block, Section};
 use crate::sentences::formatting;
@@ -10,7 +10,7 @@ use crate::sentences::formatting;
 pub(crate) fn section(context: &ReportContext<'_>) -> Section {
     let is_valid = context.results.overall == Overall::Valid;
     let title = if is_valid { "Pass rate" } else { "Failure rate" };
-    let (command_match, command) = reconstruct_command(context.case, context.case.system.name, "0..50").unzip();
+    let (command_match, command) = context.command(context.case.system.name, "0..50").unzip();
     let is_shrunk = command_match != Some(CommandMatch::Exact);
     let description = match context.frequency {
         Some(frequency) => format!(

@@ -2,7 +2,7 @@
 
 use crate::facts::attribution::{Attribution, Change};
 use crate::facts::context::ReportContext;
-use crate::facts::plan_command::{CommandMatch, reconstruct_command};
+use crate::facts::plan_command::CommandMatch;
 use crate::rendering::document::{Block, Section};
 
 /// Returns the section, or `None` if the system does not describe its design.
@@ -33,9 +33,7 @@ fn fix_blocks(context: &ReportContext<'_>, Attribution { change, control }: &Att
         Change::Setting { .. } | Change::Design => format!("{} gives up {}.", variant.name, variant.gives_up),
     })];
 
-    if let Some((command_match, command)) =
-        reconstruct_command(context.case, variant.name, &context.case.seed.to_string())
-    {
+    if let Some((command_match, command)) = context.command(variant.name, &context.case.seed.to_string()) {
         let introduction = match command_match {
             CommandMatch::Exact => "To run the fix with the same seed:",
             CommandMatch::Approximate => "To run a full test of the fix with the same fault families:",
