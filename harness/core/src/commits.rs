@@ -26,7 +26,7 @@ pub fn changes_digest(dir: &Path) -> Option<String> {
     git.args(["diff-index", "--patch", "--binary", "--full-index", "HEAD", "--", ":/"]).current_dir(dir);
     git.args([":(top,exclude,glob)**/*.env", ":(top,exclude,glob)**/.env.*"]);
     let output = stdout_of(&mut git)?;
-    Some(format!("{:x}", Sha256::digest(output)))
+    Some(hex::encode(Sha256::digest(output)))
 }
 
 /// Returns whether the repository around the working directory tracks `file`.

@@ -320,7 +320,7 @@ fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
         &["--systems", fixed_system, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"],
         0,
     );
-    let finding_id = &format!("{:x}", <sha2::Sha256 as sha2::Digest>::digest(title))[..16];
+    let finding_id = &hex::encode(<sha2::Sha256 as sha2::Digest>::digest(title))[..16];
     fs::write(
         work_dir.path().join("by-text.json"),
         issue_json("ours", &format!("Finding {finding_id}.")).replace("{\"", "{\"number\":7,\""),

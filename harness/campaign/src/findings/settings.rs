@@ -23,7 +23,7 @@ pub(crate) fn checksums(cluster: &ProgramCluster) -> Option<ProgramDigests> {
 
         let text = without_url_password(&value.replace(&project_dir, ""));
         let checksum = checksums.entry(name).or_default();
-        *checksum = format!("{:.4x}", Sha256::digest(format!("{checksum}{text}")));
+        *checksum = hex::encode(&Sha256::digest(format!("{checksum}{text}"))[..2]);
     }
     Some(checksums)
 }

@@ -91,7 +91,7 @@ fn issue_title(finding_title: &str) -> String {
 }
 
 fn compute_finding_id(title: &str) -> String {
-    format!("{:x}", Sha256::digest(title))[..16].to_owned()
+    hex::encode(&Sha256::digest(title)[..8])
 }
 
 /// Closes the open issue of a fixed finding, with `comment` as the closing comment. Returns `false` if there is no open

@@ -79,7 +79,7 @@ impl ContentDigest {
             let text = hashes.map(|hash| format!("{:04x}", hash >> 48)).concat();
             if stream == Stream::Messages { &mut messages } else { &mut output }.insert(host.to_owned(), text);
         }
-        ContentDigest { digest: format!("{:x}", sha256.finalize()), interval_ms, messages, output }
+        ContentDigest { digest: hex::encode(sha256.finalize()), interval_ms, messages, output }
     }
 
     /// Compares a replay with the run of this digest. The error is the first difference, if it can be located.

@@ -1,6 +1,7 @@
 //! Computes the digest of a run. Two runs with the same digest have the same history, and their messages have the
 //! same times and sizes. The contents of messages and logs have a [separate digest](super::content_digest).
 
+use digest_io::IoWrapper;
 use netsplit_checker::formats::{self, Format};
 use sha2::{Digest, Sha256};
 
@@ -14,8 +15,9 @@ pub fn compute(recording: &Recording) -> String {
     if let Some(hashes) = &recording.contents.annotations.unmasked_hashes {
         return hashes.digest.clone();
     }
-    let mut hasher = Sha256::new();
-    formats::write(Format::Jsonl, &recording.history, &mut hasher).expect("hashing does not fail");
+    let mut writer = IoWrapper(Sha256::new());
+    formats::write(Format::Jsonl, &recording.history, &mut writer).expect("hashing does not fail");
+    let IoWrapper(mut hasher) = writer;
     for host in &recording.record.hosts {
         hasher.update(host.as_bytes());
         hasher.update([0]);
@@ -34,7 +36,7 @@ pub fn compute(recording: &Recording) -> String {
     if let Some(panicked) = &recording.panicked {
         hasher.update(panicked.message.as_bytes());
     }
-    format!("{:x}", hasher.finalize())
+    hex::encode(hasher.finalize())
 }
 
 /// Serializes the history in its canonical JSON Lines form.

@@ -129,7 +129,7 @@ impl ProgramCluster {
             let text = json.pointer(pointer).and_then(Json::as_str).unwrap_or_default().replace(&project_dir, "");
             for name in names {
                 let checksum = checksums.entry(name.clone()).or_default();
-                *checksum = format!("{:.4x}", Sha256::digest(format!("{checksum}{text}")));
+                *checksum = hex::encode(&Sha256::digest(format!("{checksum}{text}"))[..2]);
             }
         }
         checksums

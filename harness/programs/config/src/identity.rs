@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
 
+use digest_io::IoWrapper;
 use sha2::{Digest, Sha256};
 
 /// The SHA-256 of each program and file that a command refers to, keyed by the name that the command uses.
@@ -56,9 +57,9 @@ pub fn file_digest(path: &Path) -> io::Result<String> {
     if let Some(cached_digest) = DIGEST_CACHE.lock().unwrap_or_else(PoisonError::into_inner).get(&version) {
         return Ok(cached_digest.clone());
     }
-    let mut hasher = Sha256::new();
+    let mut hasher = IoWrapper(Sha256::new());
     io::copy(&mut File::open(path)?, &mut hasher)?;
-    let digest = format!("{:x}", hasher.finalize());
+    let digest = hex::encode(hasher.0.finalize());
     DIGEST_CACHE.lock().unwrap_or_else(PoisonError::into_inner).insert(version, digest.clone());
     Ok(digest)
 }

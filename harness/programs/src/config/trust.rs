@@ -151,7 +151,7 @@ impl ClusterView<'_> {
         if !application.is_empty() {
             hash_input = json!([hash_input, { "application": application }]);
         }
-        format!("{:x}", Sha256::digest(hash_input.to_string()))
+        hex::encode(Sha256::digest(hash_input.to_string()))
     }
 
     /// Returns the cluster's commands, formatted for display.

@@ -34,7 +34,7 @@ impl PlanSource {
         if self.manual_schedule.is_some() {
             let faults =
                 serde_json::to_vec(&(&first_case.schedule, &first_case.syncs_ms)).expect("a plan is plain data");
-            parts[1] = format!("{} {:.6x}", parts[1], Sha256::digest(faults));
+            parts[1] = format!("{} {}", parts[1], hex::encode(&Sha256::digest(faults)[..3]));
         }
         parts.push(if is_single { format!("seed {}", seeds.start) } else { format!("seeds {seeds:?}") });
 

@@ -49,7 +49,7 @@ pub fn anomaly_name(check_name: &str) -> String {
     let is_dropped = |c: char| (c.is_alphanumeric() && !c.is_ascii()) || "<=>".contains(c);
     if name.is_empty() || name.len() > MAX_ANOMALY_CHARS || check_name.contains(is_dropped) {
         name.truncate(MAX_ANOMALY_CHARS);
-        let hash = format!("{:x}", Sha256::digest(check_name));
+        let hash = hex::encode(Sha256::digest(check_name));
         name = format!("{}-{}", name.trim_end_matches('-'), &hash[..8]).trim_start_matches('-').into();
     }
     name

@@ -45,7 +45,7 @@ impl CacheKey {
     pub(super) fn new(inputs: &dyn Debug) -> CacheKey {
         // Another build of netsplit may simulate the same inputs differently.
         let build = std::env::current_exe().ok().and_then(FileVersion::read);
-        CacheKey(format!("{:x}", Sha256::digest(format!("{build:?} {inputs:?}"))))
+        CacheKey(hex::encode(Sha256::digest(format!("{build:?} {inputs:?}"))))
     }
 }
 

@@ -7,7 +7,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use hmac::{Hmac, KeyInit, Mac};
-use sha2_v11::{Digest, Sha256};
+use sha2::{Digest, Sha256};
 
 /// The client's first message. PostgreSQL takes the user name from the startup message.
 pub(super) const CLIENT_FIRST: &str = "n,,n=,r=netsplit";
