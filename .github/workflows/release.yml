@@ -25,8 +25,8 @@ jobs:
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       # The same version as in test.yml, because each release of clippy adds lints.
       - run: |
-          rustup toolchain install 1.95.0 --profile minimal --component clippy,rustfmt,llvm-tools --no-self-update
-          rustup default 1.95.0
+          rustup toolchain install 1.100.1 --profile minimal --component clippy,rustfmt,llvm-tools --no-self-update
+          rustup default 1.100.1
       # Ubuntu 24.04 denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/release

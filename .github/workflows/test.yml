@@ -23,7 +23,7 @@ jobs:
     timeout-minutes: 180
     env:
       # Pinned because each release of clippy adds lints.
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     defaults:
       run:
         shell: bash

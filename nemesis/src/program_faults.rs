@@ -144,8 +144,8 @@ impl Fault {
             Fault::Reset { connection, .. } => format!("reset of {}", connections(connection)),
             Fault::BlackHole { connection, .. } => format!("black hole on {}", connections(connection)),
             Fault::Stop { grace_ms, version, new_address, .. } => {
-                let grace = grace_ms.map(|ms| format!(" within {ms} ms")).unwrap_or_default();
-                let version = version.as_ref().map(|name| format!(" as version `{name}`")).unwrap_or_default();
+                let grace = grace_ms.map_or_default(|ms| format!(" within {ms} ms"));
+                let version = version.as_ref().map_or_default(|name| format!(" as version `{name}`"));
                 let address = if *new_address { " at a new address" } else { "" };
                 format!("graceful stop of {subject}{grace} and restart{version}{address}")
             }

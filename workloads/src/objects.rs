@@ -155,7 +155,7 @@ mod tests {
         let shape =
             WorkloadShape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 50 };
         let scripts = (workload.generate)(&mut ChaCha8Rng::seed_from_u64(1), &shape);
-        assert!(!(workload.finale)(&scripts).is_empty());
+        assert_ne!((workload.finale)(&scripts), []);
         scripts.into_iter().flatten().map(|planned_op| planned_op.op).collect()
     }
 

@@ -89,7 +89,7 @@ impl<'h> Facts<'h> {
     /// Returns the fates of the acknowledged writes.
     pub fn losses(&self) -> &Losses<'h> {
         self.losses.get_or_init(|| {
-            let losses = self.data().map(lost_writes::find).unwrap_or_default();
+            let losses = self.data().map_or_default(lost_writes::find);
             let is_unconfirmed = self.schema.has_unread_node && !losses.lost.is_empty();
             if is_unconfirmed { Losses { is_unconfirmed, ..Losses::default() } } else { losses }
         })
@@ -108,12 +108,12 @@ impl<'h> Facts<'h> {
 
     /// Returns the reads that missed a newer write.
     pub fn stale_reads(&self) -> &StaleReads<'h> {
-        self.stale_reads.get_or_init(|| self.data().map(stale_reads::find).unwrap_or_default())
+        self.stale_reads.get_or_init(|| self.data().map_or_default(stale_reads::find))
     }
 
     /// Returns the aliases that several clients got.
     pub fn double_claims(&self) -> &DoubleClaims<'h> {
-        self.double_claims.get_or_init(|| self.data().map(double_claims::find).unwrap_or_default())
+        self.double_claims.get_or_init(|| self.data().map_or_default(double_claims::find))
     }
 
     /// Returns the evidence of the reads and the faults. [`Facts::losses`] has the evidence of the final reads.

@@ -14,7 +14,7 @@ use crate::Value;
 use crate::excerpt::truncate_for_display;
 
 /// The supported cell separators, most common first.
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// The number of lines that are searched for the header, because a title may precede it.
 const HEADER_SEARCH_LINES: usize = 10;

@@ -106,6 +106,6 @@ mod tests {
         }
         assert_eq!(options("-w lin-kv --fast", "").values("workload"), ["lin-kv"]);
         assert_eq!(options("--fast -w lin-kv", "").values("fast"), ["true"]);
-        assert!(options("--levels-more y", "{:rate 5}").values("levels").is_empty());
+        assert_eq!(options("--levels-more y", "{:rate 5}").values("levels"), [""; 0]);
     }
 }

@@ -290,7 +290,7 @@ fn satisfied_levels(history: &str) -> Vec<&'static str> {
 fn session_levels_ignore_real_time() {
     let serial_history = "i0 wx=1 o0 wx=1 i1 rx= o1 rx= i1 rx=1 o1 rx=1";
     assert_eq!(satisfied_levels(serial_history).len(), SESSION_LEVELS.len());
-    assert!(satisfied_levels("i0 rx=1 o0 rx=1").is_empty());
+    assert_eq!(satisfied_levels("i0 rx=1 o0 rx=1"), [""; 0]);
     // A fractured read: one effect of a transaction is visible without the other.
     assert_eq!(
         satisfied_levels("i0 wx=1,wy=1 o0 wx=1,wy=1 i1 wx=2,wy=2 o1 wx=2,wy=2 i2 rx=1,ry=2 o2 rx=1,ry=2"),

@@ -90,7 +90,7 @@ pub fn merge(
 
 /// Returns the identity of the code that all shards tested.
 fn read_code(dirs: &[PathBuf]) -> Result<Code> {
-    let code = dirs.first().map(|dir| Code::read(dir)).unwrap_or_default();
+    let code = dirs.first().map_or_default(|dir| Code::read(dir));
     for dir in dirs {
         if let Some(difference) = code.source_difference(&Code::read(dir)) {
             return Err(CampaignError::Unusable(format!(

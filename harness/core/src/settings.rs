@@ -37,7 +37,7 @@ impl VariantSettings {
         let base = SystemName::parse(name).base;
         let name = registry.preset(base).map_or(name.to_owned(), |preset| name.replacen(base, &preset, 1));
         let design = registry.design(SystemName::parse(&name).base)?;
-        let given = registry.variant(&name, Some(node_count)).map(|variant| variant.parameters).unwrap_or_default();
+        let given = registry.variant(&name, Some(node_count)).map_or_default(|variant| variant.parameters);
 
         let mut values = Vec::new();
         for parameter in design.parameters {

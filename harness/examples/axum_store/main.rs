@@ -103,7 +103,7 @@ impl Store {
             let current_value = values.entry(key.to_owned()).or_default();
             *current_value = new_value.max(current_value.clone());
         }
-        values.get(key).map(|(version, writer, value)| format!("{version} {writer} {value}")).unwrap_or_default()
+        values.get(key).map_or_default(|(version, writer, value)| format!("{version} {writer} {value}"))
     }
 }
 

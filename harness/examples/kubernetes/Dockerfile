@@ -1,5 +1,5 @@
 # The image of the nightly campaign: netsplit, your project and its servers. The build context is your repository.
-FROM rust:1.91-bookworm AS netsplit
+FROM rust:1.100-bookworm AS netsplit
 ARG NETSPLIT_URL
 ARG NETSPLIT_REVISION
 WORKDIR /netsplit

@@ -216,7 +216,7 @@ pub fn open_queue() {
 
 /// Returns the commands that were requested since the last call, in order.
 pub fn take_queued() -> Vec<QueuedCommand> {
-    QUEUE.with_borrow_mut(|queue| queue.as_mut().map(std::mem::take).unwrap_or_default())
+    QUEUE.with_borrow_mut(|queue| queue.as_mut().map_or_default(std::mem::take))
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ impl RunCache {
         let cache_file = untrusted::read_json::<CacheFile>(&root.join(CACHE_FILE_NAME)).ok();
         let compatible_cache = cache_file.filter(|cache_file| cache_file.version == env!("CARGO_PKG_VERSION"));
         RunCache {
-            previous_entries: compatible_cache.map(|cache_file| cache_file.runs).unwrap_or_default(),
+            previous_entries: compatible_cache.map_or_default(|cache_file| cache_file.runs),
             current_entries: BTreeMap::new(),
         }
     }

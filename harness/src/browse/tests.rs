@@ -110,7 +110,7 @@ fn filters_and_sorts_runs() {
     assert_eq!(matching_dirs(&RunFilter { verdict: "valid".into(), ..empty_filter() }), ["runs/b"]);
     assert_eq!(matching_dirs(&RunFilter { anomaly: "stale-read".into(), ..empty_filter() }), ["gallery/a"]);
     assert_eq!(matching_dirs(&RunFilter { search: "Stale-Cache".into(), ..empty_filter() }), ["gallery/a"]);
-    assert!(matching_dirs(&RunFilter { system: "redis".into(), workload: "set".into(), ..empty_filter() }).is_empty());
+    assert_eq!(matching_dirs(&RunFilter { system: "redis".into(), workload: "set".into(), ..empty_filter() }), [""; 0]);
     RunFilter { sort: "system".into(), ..empty_filter() }.sort(&mut runs);
     assert_eq!(runs[0].system, "redis");
     RunFilter { sort: "system".into(), down: true, ..empty_filter() }.sort(&mut runs);

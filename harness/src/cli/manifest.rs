@@ -122,7 +122,7 @@ fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
     let header = text.lines().find(is_header).or(text.lines().next()).unwrap_or_default();
     let text = &text[text.find(header).unwrap_or(0)..];
     let count_in_header = |separator: &u8| header.bytes().filter(|byte| byte == separator).count();
-    let separator = [b'\t', b';', b','].into_iter().max_by_key(count_in_header).unwrap_or(b',');
+    let separator = b"\t;,".iter().copied().max_by_key(count_in_header).unwrap_or(b',');
     let mut reader =
         ReaderBuilder::new().delimiter(separator).flexible(true).trim(Trim::All).from_reader(text.as_bytes());
     let columns = reader.headers()?.iter().map(str::to_ascii_lowercase).collect();

@@ -62,7 +62,7 @@ pub(super) struct Choice {
 pub(super) fn test_options(history_path: &Path, is_log: bool) -> TestOptions {
     let own_log = Some(history_path.to_owned()).filter(|path| is_log && path.is_file());
     let log = history_source::log_of_run(history_path).or(own_log).and_then(|path| File::open(path).ok());
-    log.map(|log| TestOptions::read(BufReader::new(log))).unwrap_or_default()
+    log.map_or_default(|log| TestOptions::read(BufReader::new(log)))
 }
 
 /// Returns `None` if no model clearly fits the history.

@@ -132,7 +132,7 @@ impl Page {
 
 /// Keeps the first sentence, and the default if it is short.
 fn shorten_description(argument: Arg) -> Arg {
-    let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
+    let help = argument.get_help().map_or_default(ToString::to_string);
     let (description, default) = help.split_once(" [default: ").unwrap_or((&help, ""));
     let sentence = description.split(". ").next().unwrap_or_default();
 

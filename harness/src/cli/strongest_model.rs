@@ -75,9 +75,7 @@ fn explain_verdict(model_result: &ModelVerdict) -> String {
         Verdict::Valid { vacuous: None } => String::new(),
         Verdict::Valid { vacuous: Some(reason) } => reason.clone(),
         Verdict::Unknown(cause) => cause.to_string(),
-        Verdict::Invalid(violations) => {
-            violations.first().map(|violation| violation.summary.clone()).unwrap_or_default()
-        }
+        Verdict::Invalid(violations) => violations.first().map_or_default(|violation| violation.summary.clone()),
     };
     match &model_result.follows_from {
         Some(implying_model) if !matches!(model_result.verdict, Verdict::Valid { vacuous: Some(_) }) => {

@@ -103,7 +103,7 @@ impl Summary<'_> {
 
     /// Prints each guess of the batch once, except for those in the summary of `shown_trial`.
     fn print_other_guesses(&self, shown_trial: Option<&Trial>) {
-        let shown = shown_trial.map(|trial| guesses::describe_all(&trial.recording)).unwrap_or_default();
+        let shown = shown_trial.map_or_default(|trial| guesses::describe_all(&trial.recording));
         let all: BTreeSet<&String> = self.finished_runs.iter().flat_map(|run| &run.notes.guesses).collect();
         for guess in all.into_iter().filter(|guess| !shown.contains(guess)) {
             print_important(&format!("guess   {guess}."));
@@ -201,10 +201,8 @@ pub(super) fn print_rows(rows: &[(String, String)]) {
 /// Prints a shrunk failure with its symptom, cause and fix.
 fn print_failure(ShrunkRun { original_size, shrunk, analysis, .. }: &ShrunkRun) {
     let size_after = netsplit_core::shrink::Size::from_plan(&shrunk.trial.case);
-    let size_change = size_after
-        .describe_change_from(original_size)
-        .map(|size_change| format!(", shrunk {size_change}"))
-        .unwrap_or_default();
+    let size_change =
+        size_after.describe_change_from(original_size).map_or_default(|size_change| format!(", shrunk {size_change}"));
     print_important(&format!("Seed {}{size_change} (signature {}):\n", shrunk.trial.case.seed, shrunk.signature));
     print_summary(&shrunk.trial, analysis, shrunk.trial.results.evidence_of(&shrunk.signature));
 }

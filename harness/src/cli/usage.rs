@@ -55,7 +55,7 @@ fn format_usage_error(error: &clap::Error, command: &Command, args: impl Iterato
             (subcommand_path, current_command) = (format!("{subcommand_path} {arg}"), subcommand);
         }
     }
-    let context_value = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
+    let context_value = |kind| error.get(kind).map_or_default(ToString::to_string);
     let message = match error.kind() {
         // clap would name every command here, hidden ones too.
         ErrorKind::MissingSubcommand => "missing command".to_owned(),

@@ -77,7 +77,7 @@ pub(crate) fn run_from_registry(
         clock: Clock::from_time_source(unix_time),
         net: Net::real(name.clone(), Arc::new(layout.address_book()))
             .with_index_page(&requests::landing_page(system, name, layout))
-            .with_parameters(variant.map(|variant| variant.parameters).unwrap_or_default()),
+            .with_parameters(variant.map_or_default(|variant| variant.parameters)),
         board: InvariantMonitor::default(),
     };
     let runtime = Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;

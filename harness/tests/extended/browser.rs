@@ -181,7 +181,7 @@ fn index_sorts_filters_and_links_to_a_report_with_and_without_scripts() {
     browser.type_text("input[name=search]", "stale-read");
     assert_eq!(visible_column(&mut browser, 0).len(), total_rows);
     browser.type_text("input[name=search]", " and nothing else");
-    assert!(visible_column(&mut browser, 0).is_empty());
+    assert_eq!(visible_column(&mut browser, 0), [""; 0]);
     browser.open(&format!("{}?search=register&workload=register&seed=3", server.start_url));
     browser.click("tbody tr:not([hidden]) a");
     browser.wait_for_event("Page.loadEventFired");

@@ -467,7 +467,7 @@ fn the_number_of_jobs_does_not_change_the_results() {
         ["compare.html", "compare.csv"]
             .map(|name| std::fs::read(dir.path().join("results/compare").join(name)).unwrap())
     };
-    assert!(run_compare("1") == run_compare("3"));
+    assert_eq!(run_compare("1"), run_compare("3"));
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn a_zero_budget_leaves_the_run_unchanged_and_not_minimal() {
     let (trial, signature) = find_failing_run("redis-stale-cache", "register", "none");
     let shrink_result = shrink_trial(&trial, &signature, 2, Duration::ZERO);
     assert!(!shrink_result.is_minimal && shrink_result.runs == 0);
-    assert!(shrink_result.trial.case.plan == trial.case.plan);
+    assert_eq!(shrink_result.trial.case.plan, trial.case.plan);
 }
 
 #[test]

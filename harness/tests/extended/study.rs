@@ -192,7 +192,7 @@ fn the_example_about_durability_picks_raft() {
     let results =
         Results::with_arguments(include_str!("../../examples/studies/durability.toml"), "--study study.toml", 0);
     let findings = results.findings();
-    assert!(findings["raft"].is_empty());
+    assert_eq!(findings["raft"], [""; 0]);
     assert_eq!(findings["redis:fsync=always"], ["survives = node-loss"]);
     assert!(findings["redis:fsync=everysec"].contains(&"survives = power-loss"));
     assert!(findings["redis-failover:wait=0"].contains(&"lost_writes = 0"));

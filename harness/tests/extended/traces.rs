@@ -105,7 +105,7 @@ fn tshark_decodes_a_fault_free_run_without_warnings() {
         .skip_while(|line| !line.starts_with('\t'))
         .filter(|line| !line.starts_with(['\t', '=']))
         .collect();
-    assert!(received == (0..20_000).map(|number| format!("{number:07}")).collect::<Vec<_>>().concat());
+    assert_eq!(received, (0..20_000).map(|number| format!("{number:07}")).collect::<Vec<_>>().concat());
 
     // The last request leaves on an open connection, at the time of its invocation in the history.
     let events: Vec<Json> =

@@ -33,7 +33,7 @@ fn the_example_histories_satisfy_and_violate_the_stated_models() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = directory.path().join("history.csv");
     let examples = code_blocks(include_str!("../../docs/consistency-models.md"), "csv");
-    assert!(!examples.is_empty());
+    assert_ne!(examples, []);
     for (history, following_text) in examples {
         fs::write(&path, history).expect("the directory is writable");
         let model_list_line = following_text.trim_start().lines().next().unwrap_or_default();
@@ -54,7 +54,7 @@ fn the_example_schedules_are_accepted() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = directory.path().join("faults.toml");
     let examples = code_blocks(include_str!("../../docs/fault-schedules.md"), "toml");
-    assert!(!examples.is_empty());
+    assert_ne!(examples, []);
     for (schedule, _) in examples {
         fs::write(&path, schedule).expect("the directory is writable");
         let output = run_to_completion(netsplit().args(["plan", "--system", "raft", "--schedule"]).arg(&path));

@@ -110,7 +110,7 @@ fn a_pause_stalls_every_task_of_its_host_and_of_no_other() {
     let mut stalls = warnings(&trial, "n1");
     stalls.sort_unstable();
     assert_eq!(stalls, ["local", "nested", "socket", "tokio"].map(|name| format!("{name} stalled for 1.7 s")));
-    assert!(warnings(&trial, "n2").is_empty());
+    assert_eq!(warnings(&trial, "n2"), [""; 0]);
 }
 
 #[test]

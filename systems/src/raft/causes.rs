@@ -44,7 +44,7 @@ impl BatchCauses {
     /// Returns the parents of the commit of `entry`. No message is among them if the leader's own sync committed it.
     pub(super) fn of_commit(&self, index: u64, entry: &Entry<Proposal>) -> Parents {
         let commit = self.commits.iter().find(|(commit_index, _)| index <= *commit_index);
-        self.for_entry(commit.map(|(_, parents)| *parents).unwrap_or_default(), entry)
+        self.for_entry(commit.map_or_default(|(_, parents)| *parents), entry)
     }
 
     /// Logs one line for each entry that `request` carries to `peer`.

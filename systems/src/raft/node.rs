@@ -193,7 +193,7 @@ pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, re
 
 fn report_entry(state_log: &StateLog, index: u64, entry: &Entry<Proposal>) {
     let command = entry.command.as_ref().map(|proposal| &proposal.command);
-    let appends = command.map(Command::appends).unwrap_or_default();
+    let appends = command.map_or_default(Command::appends);
     state_log.report_log_entry(index, entry.term, command.and_then(Command::written_link), appends);
 }
 

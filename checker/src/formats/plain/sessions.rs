@@ -61,7 +61,7 @@ impl Reader {
             [b'w', b'(', rest @ ..] => (true, rest),
             _ => return None,
         };
-        let [key, value, session, txn] = [b',', b',', b',', b')'].map(|terminator| parse_u64(&mut rest, terminator));
+        let [key, value, session, txn] = b",,,)".map(|terminator| parse_u64(&mut rest, terminator));
         let (key, value, session, txn) = (key?.cast_signed(), value?.cast_signed(), session?, txn?);
         if !rest.is_empty() {
             return None;

@@ -180,9 +180,7 @@ impl<'a, 'h> Sessions<'a, 'h> {
         let access = &self.accesses[index];
         let pair_count = if access.observed_value().is_some() { self.apply_read(view, index)? } else { 0 };
         let new_requirement = match self.guarantee {
-            Guarantee::ReadYourWrites => {
-                Some(index).filter(|_| access.written_value().is_some() && !access.is_pending())
-            }
+            Guarantee::ReadYourWrites => (access.written_value().is_some() && !access.is_pending()).then_some(index),
             Guarantee::MonotonicReads => self.source_writes[index],
             Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => None,
         };

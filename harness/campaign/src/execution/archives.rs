@@ -74,7 +74,7 @@ pub(crate) fn archived_campaigns(dir: &Path) -> Vec<PathBuf> {
 
 fn next_archive_dir(dir: &Path) -> PathBuf {
     let number = list_archives(dir).last().map_or(1, |(number, _)| number.saturating_add(1));
-    let end_date = end_time(dir).map(format_date).unwrap_or_default();
+    let end_date = end_time(dir).map_or_default(format_date);
     dir.join(ARCHIVE_DIR).join(format!("{number:04}-{end_date}"))
 }
 

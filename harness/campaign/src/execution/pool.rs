@@ -79,7 +79,7 @@ impl Pool<'_> {
         };
         let mut response = self.exchange(&request, fresh_worker);
         let assessment = response.as_mut().ok().and_then(|response| response.assessment.take());
-        let coverage = response.as_ref().map(|response| response.coverage.clone()).unwrap_or_default();
+        let coverage = response.as_ref().map_or_default(|response| response.coverage.clone());
 
         let outcome = match response.map(|response| response.reply) {
             Ok(Reply::Ran(summary)) => RunOutcome::Judged(summary),

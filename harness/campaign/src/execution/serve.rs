@@ -116,7 +116,7 @@ fn run_and_summarize(case: Case) -> RequestResult<Response> {
         && let Some(fault_free_case) = record::without_faults(&trial.case)
     {
         send_heartbeat();
-        let fault_free_signatures = Trial::outline(fault_free_case).as_ref().map(Trial::signatures).unwrap_or_default();
+        let fault_free_signatures = Trial::outline(fault_free_case).as_ref().map_or_default(Trial::signatures);
         for finding in &mut summary.found {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
@@ -164,7 +164,7 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> RequestResult<Shr
         trial.files(&request.name, None, None).and_then(|files| capsule::write_run_dir(&request.folder, &files));
     write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
     let evidence = trial.results.evidence_of(signature);
-    let liveness_summary = || trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
+    let liveness_summary = || trial.results.stuck.first().map_or_default(ToString::to_string);
     Ok(ShrinkSummary {
         families: record::fault_families(&trial.case),
         culprit: record::culprit_function(&trial, signature),

@@ -171,7 +171,7 @@ pub fn render_junit(exercise: Exercise, results: &[StageResult]) -> String {
             StageStatus::Passed => TestStatus::Passed,
             StageStatus::Failed(reason) => {
                 let to_report = |dir: &PathBuf| format!("Report: {}/{}/report.html", result.stage.name, dir.display());
-                TestStatus::Failure(reason.clone(), result.run_dir.as_ref().map(to_report).unwrap_or_default())
+                TestStatus::Failure(reason.clone(), result.run_dir.as_ref().map_or_default(to_report))
             }
             StageStatus::NotRun(reason) => TestStatus::Error(reason.clone(), String::new()),
         },

@@ -72,7 +72,7 @@ impl Assessments {
 
     /// Names the guarantees of `system` in a few words. A consistency model comes first.
     pub(crate) fn name_guarantees(&self, system: &str) -> String {
-        let mut names = self.by_system.get(system).map(Assessment::guarantees).unwrap_or_default();
+        let mut names = self.by_system.get(system).map_or_default(Assessment::guarantees);
         let is_model = |name: &str| model::parse(name).is_ok();
         names.sort_by_key(|name| !is_model(name));
 

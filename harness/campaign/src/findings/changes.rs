@@ -61,7 +61,7 @@ impl EarlierCampaign {
         let Outcome { campaign, date, commit, mut findings, since, nights, .. } = outcome;
         let CampaignDiff { still, unclear, open, .. } = since.unwrap_or_default();
 
-        let dir = file.parent().map(Path::to_owned).unwrap_or_default();
+        let dir = file.parent().map_or_default(Path::to_owned);
         let triggers = untrusted::read_json(&dir.join(TRIGGERS_FILE));
         let triggers = triggers.map_or_else(|_| recovery::saved_findings(&dir), |OtherTriggers(triggers)| triggers);
         findings.extend(open);
@@ -141,7 +141,7 @@ impl EarlierCampaign {
             "the earlier campaign in {} {problem}; it completed {}{}{}, and this campaign takes over {}",
             dir.display(),
             format_count(runs.runs(), "run"),
-            spec.as_ref().map(describe_scope).unwrap_or_default(),
+            spec.as_ref().map_or_default(describe_scope),
             match runs.hung + runs.out_of_memory + runs.aborted {
                 0 => String::new(),
                 count => format!(", of which {count} hung, aborted or ran out of memory"),
@@ -319,7 +319,7 @@ impl EarlierCampaign {
             }
         }
         if !diff.new.is_empty() {
-            diff.commits = diff.commit.as_deref().map(commits::log_since).unwrap_or_default();
+            diff.commits = diff.commit.as_deref().map_or_default(commits::log_since);
         }
         Ok(diff)
     }
@@ -456,7 +456,7 @@ impl Outcome {
     pub fn record_history(&mut self, diff: Option<CampaignDiff>, earlier: Option<&EarlierCampaign>) {
         self.since = diff;
         super::verdict::set_verdict(self);
-        let mut history = earlier.map(|earlier| earlier.nights.clone()).unwrap_or_default();
+        let mut history = earlier.map_or_default(|earlier| earlier.nights.clone());
         let titles_of = |changes: &[FindingChange]| changes.iter().map(|change| change.finding.clone()).collect();
         let all_titles = || self.findings.iter().map(Finding::title).collect();
         history.push(HistoryEntry {

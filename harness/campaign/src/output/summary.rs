@@ -147,8 +147,7 @@ pub fn change_lines(outcome: &Outcome) -> Vec<String> {
 
 fn change_entries(outcome: &Outcome) -> Vec<Entry> {
     let Some(diff) = &outcome.since else { return Vec::new() };
-    let commit =
-        diff.commit.as_ref().map(|commit| format!(", commit {}", abbreviate_commit(commit))).unwrap_or_default();
+    let commit = diff.commit.as_ref().map_or_default(|commit| format!(", commit {}", abbreviate_commit(commit)));
     let baseline = format!(" since {}{commit}, netsplit {}", diff.date, diff.netsplit);
     let format_line = |label: &'static str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
         let descriptions: Vec<String> = changes.iter().map(|change| describe_change(change, date_prefix)).collect();
@@ -173,8 +172,8 @@ fn change_entries(outcome: &Outcome) -> Vec<Entry> {
 }
 
 fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
-    let date_suffix = change.since.as_ref().map(|date| format!(" ({date_prefix} {date})")).unwrap_or_default();
-    let reason_suffix = change.why.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+    let date_suffix = change.since.as_ref().map_or_default(|date| format!(" ({date_prefix} {date})"));
+    let reason_suffix = change.why.as_ref().map_or_default(|reason| format!(": {reason}"));
     format!("{}{date_suffix}{reason_suffix}", change.finding)
 }
 
@@ -184,7 +183,7 @@ pub(crate) fn history_table(outcome: &Outcome) -> Table {
     for entry in outcome.nights.iter().rev() {
         let simulated_time = format_simulated_time(entry.simulated_ms);
         let counts = [entry.findings, entry.new.len() as u64, entry.gone.len() as u64].map(|number| number.to_string());
-        let commit = entry.commit.as_deref().map(abbreviate_commit).unwrap_or_default();
+        let commit = entry.commit.as_deref().map_or_default(abbreviate_commit);
         let leading_cells = [&entry.date, commit, verdict::display_name(&entry.verdict)].map(str::to_owned);
         table.rows.push([&leading_cells[..], &[entry.runs.to_string(), simulated_time], &counts].concat());
     }

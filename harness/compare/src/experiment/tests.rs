@@ -101,7 +101,7 @@ fn naming_a_situation_changes_none_of_its_runs() {
             plan("crdt", &ComparisonSettings { situations, nodes: Some(3), ..ComparisonSettings::default() });
         cases(&experiment).map(|case| case.plan).collect::<Vec<_>>()
     };
-    assert!(plans(&[]) == plans(&["node-loss", "partition"]));
+    assert_eq!(plans(&[]), plans(&["node-loss", "partition"]));
 }
 
 #[test]

@@ -117,7 +117,7 @@ impl ComparisonSettings {
 
     /// Returns the settings for one system, whose parameters can set the number of nodes and need longer faults.
     pub(crate) fn for_variant(&self, variant: &Variant) -> ComparisonSettings {
-        let failover_delay = self.regions.as_ref().map(|regions| regions.failover_delay).unwrap_or_default();
+        let failover_delay = self.regions.as_ref().map_or_default(|regions| regions.failover_delay);
         let max_timeout = variant.request_timeout().unwrap_or_default().max(variant.election_time).max(failover_delay);
         ComparisonSettings {
             nodes: variant.node_count().or(self.nodes),

@@ -38,7 +38,7 @@ pub(crate) fn aged_reads(operations: &[Operation<'_>], final_reads_from: Duratio
             let precedes =
                 |write: &&Operation<'_>| is_acknowledged(write) && write.completed_at < Some(read.invoked_at);
             let Some(latest) = writes.iter().rposition(precedes) else { continue };
-            let acknowledged_at = writes[latest].completion.map(|completion| completion.time).unwrap_or_default();
+            let acknowledged_at = writes[latest].completion.map_or_default(|completion| completion.time);
             aged_reads.push(AgedRead {
                 age: read.invocation.time.saturating_sub(acknowledged_at),
                 is_stale: writes[latest..].iter().all(|write| write.invocation.value != *value),

@@ -52,7 +52,7 @@ impl Clients {
     /// Returns the client of a process. A client's later processes differ by multiples of the number of clients.
     pub(crate) fn of(&self, process: u64) -> Client {
         let index = usize::try_from(process).ok().and_then(|process| process.checked_rem(self.0.len()));
-        index.map(|index| self.0[index]).unwrap_or_default()
+        index.map_or_default(|index| self.0[index])
     }
 }
 

@@ -11,7 +11,7 @@ const KINDS: [(&str, Figure, Figure); 2] = [("read", READ_P50, READ_P99), ("writ
 
 /// Renders one group of bars for each region, all on one scale.
 pub(super) fn render(cards: &[Scorecard]) -> Markup {
-    let names = cards.first().map(|card| card.regions.as_slice()).unwrap_or_default();
+    let names = cards.first().map_or_default(|card| card.regions.as_slice());
     let mut regions: Vec<Option<usize>> =
         if names.is_empty() { vec![None] } else { (0..names.len()).map(Some).collect() };
     regions.retain(|region| cards.iter().any(|card| !latencies(card, *region).is_empty()));

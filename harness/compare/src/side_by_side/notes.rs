@@ -58,7 +58,7 @@ fn describe_subject(cards: &[Scorecard], settings: &ComparisonSettings) -> Strin
         None if settings.latency.least_ms == settings.latency.most_ms => Some(settings.latency.most_ms.to_string()),
         None => Some(format!("{}–{}", settings.latency.least_ms, settings.latency.most_ms)),
     };
-    let links = latency.map(|ms| format!(", {ms} ms per hop")).unwrap_or_default();
+    let links = latency.map_or_default(|ms| format!(", {ms} ms per hop"));
     overview::subject(cards) + &links
 }
 

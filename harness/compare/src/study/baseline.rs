@@ -143,7 +143,7 @@ impl Baseline {
                 Estimate::new(value?, low?, high?),
             ))
         };
-        let conditions = table.rows().next().map(|row| row.text("conditions").to_owned()).unwrap_or_default();
+        let conditions = table.rows().next().map_or_default(|row| row.text("conditions").to_owned());
         let has_current_method = table.rows().all(|row| row.text("method") == METHOD);
         Some(Baseline { figures: table.rows().map(to_figure).collect::<Option<_>>()?, conditions, has_current_method })
     }

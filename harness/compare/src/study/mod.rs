@@ -141,7 +141,7 @@ impl Study {
             (None, regions) => regions.map(Regions::node_count),
         };
         let traffic = find("workload").map(deployment::read_traffic).transpose()?;
-        let nemeses = find("nemeses").map(Entry::items).unwrap_or_default();
+        let nemeses = find("nemeses").map_or_default(Entry::items);
         let with_comma = nemeses.iter().filter(|entry| entry.scalar().is_some_and(|text| text.contains(',')));
         let to_note = |entry: &Entry<'_>| {
             format!("line {}: a comma in `nemeses` separates entries; use `+` to combine faults", entry.line())
@@ -154,7 +154,7 @@ impl Study {
         let mut situations: Vec<NamedSituation> =
             requirements.iter().filter_map(Requirement::situation).map(NamedSituation::new).collect();
         let region_count = regions.as_ref().map_or(0, |regions| regions.list.len());
-        for item in find("situations").map(Entry::items).unwrap_or_default() {
+        for item in find("situations").map_or_default(Entry::items) {
             let name = item.text("a list of situations, such as [\"two-node-loss\"]")?;
             situations.push(NamedSituation::new(situations::read_situation(&item, name, region_count)?));
         }

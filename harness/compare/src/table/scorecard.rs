@@ -141,8 +141,7 @@ impl Scorecard {
             label: profile.label().to_owned(),
             system: compared_system.system.name,
             settings: VariantSettings::new(&compared_system.registry, compared_system.system.name, profile.nodes)
-                .map(|settings| settings.values)
-                .unwrap_or_default(),
+                .map_or_default(|settings| settings.values),
             service: profile.service(),
             nodes: profile.nodes,
             hosts: profile.hosts,

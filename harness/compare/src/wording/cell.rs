@@ -95,7 +95,7 @@ fn percent(Ratio { hits, all }: Ratio) -> Option<u64> {
 
 /// Formats a CSV cell, which is empty if the value is not known.
 pub fn format_number(value: Option<f64>) -> String {
-    value.map(|value| format!("{value:.4}")).unwrap_or_default()
+    value.map_or_default(|value| format!("{value:.4}"))
 }
 
 #[cfg(test)]

@@ -178,7 +178,7 @@ mod tests {
             fixed_addresses: true,
         };
         let recorded = host("6.1", "aes avx rdrand");
-        assert!(recorded.differences(&recorded).is_empty());
+        assert_eq!(recorded.differences(&recorded), [""; 0]);
         assert_eq!(
             recorded.differences(&host("6.8", "avx avx512f")),
             ["the kernel was 6.1, and is now 6.8", "this CPU lacks aes, rdrand", "this CPU also has avx512f"]

@@ -32,7 +32,7 @@ impl<'c> Deployment<'c> {
 
     /// Returns a value of the config, or else the default of its type.
     pub fn get<T: Default>(self, value: impl FnOnce(&'c ProgramCluster) -> T) -> T {
-        self.0.map(value).unwrap_or_default()
+        self.0.map_or_default(value)
     }
 
     /// Returns the kind of the nodes.
@@ -86,11 +86,11 @@ impl<'c> Deployment<'c> {
     /// Returns the command-line arguments that select `system`, which is a name with an optional model.
     pub fn system_flags(self, system: &str) -> String {
         let SystemName { variant: system, model, .. } = SystemName::parse(system);
-        let model_flag = model.map(|model| format!(" --model {}", model.word())).unwrap_or_default();
+        let model_flag = model.map_or_default(|model| format!(" --model {}", model.word()));
         let Some(ProgramCluster { file, date, real_time, .. }) = self.0 else { return format!("{system}{model_flag}") };
 
         let system = file.as_deref().map_or(system.to_owned(), config_argument);
-        let date_flag = date.as_ref().map(|date| format!(" --date {date}")).unwrap_or_default();
+        let date_flag = date.as_ref().map_or_default(|date| format!(" --date {date}"));
         let real_time_flag = if *real_time { " --real-time" } else { "" };
         format!("{system}{model_flag}{date_flag}{real_time_flag}")
     }

@@ -87,7 +87,7 @@ impl<'h> MainPhase<'h> {
     pub(super) fn timeout_finding(&self, advice: Option<&str>) -> Option<CheckerResult> {
         let (description, timeouts) =
             self.find_mostly_timed_out_type().filter(|_| self.conditions == RunConditions::Ideal)?;
-        let advice = advice.map(|advice| format!(". {advice}")).unwrap_or_default();
+        let advice = advice.map_or_default(|advice| format!(". {advice}"));
         let summary = format!("{description}, although no fault was injected{advice}");
         let timeout = humantime::format_duration(self.request_timeout);
         let steps = vec![
@@ -192,7 +192,7 @@ pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<S
 
 fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'o>>) -> String {
     let error = operations.find_map(|operation| operation.completion?.error.as_deref());
-    error.map(|error| format!(". The first error was: {}", sanitize(error, 200))).unwrap_or_default()
+    error.map_or_default(|error| format!(". The first error was: {}", sanitize(error, 200)))
 }
 
 /// Describes `operations` if fewer than `min_percent` of them succeeded, and fewer than `enough`.

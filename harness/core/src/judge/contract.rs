@@ -94,7 +94,7 @@ impl Contract {
         let planned = case.families_in_plan();
         let selected = claims.iter().find(|claim| uncovered(claim, &requested).is_empty());
         let claim = selected.or(claims.iter().min_by_key(|claim| uncovered(claim, &planned).len()));
-        let uncovered_faults = claim.map(|claim| uncovered(claim, &planned)).unwrap_or_default();
+        let uncovered_faults = claim.map_or_default(|claim| uncovered(claim, &planned));
 
         let basis = match claim {
             _ if workload.name == SET_RMW.name => Basis::RacyClients,

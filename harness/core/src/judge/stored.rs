@@ -70,7 +70,7 @@ impl Label {
         let mut history = history.clone();
         history.events.push(Event {
             index: history.events.len() as u64,
-            time: history.events.last().map(|event| event.time).unwrap_or_default(),
+            time: history.events.last().map_or_default(|event| event.time),
             process: Actor::Other(LABEL_ACTOR.into()),
             node: None,
             kind: Kind::Info,

@@ -88,7 +88,7 @@ fn find_unanswered(operations: &[Operation<'_>], timeout: Duration) -> Option<Ch
     let requests: Vec<_> = operations.iter().filter(is_unanswered).copied().collect();
     let first = requests.first()?;
     let index = first.index();
-    let node_suffix = first.invocation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let node_suffix = first.invocation.node.as_ref().map_or_default(|node| format!(" at {node}"));
     let others_suffix =
         if requests.len() > 1 { format!(" (along with {} more)", requests.len() - 1) } else { String::new() };
     let summary = format!(

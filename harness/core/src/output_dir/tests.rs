@@ -22,7 +22,7 @@ fn only_an_unchanged_file_of_netsplit_is_replaced() {
     put(dir, "a.csv", "edited");
     assert!(write_file(&dir.join("a.csv"), "third").is_err());
     assert_eq!(fs::read_to_string(dir.join("a.csv")).unwrap(), "edited");
-    assert!(own_entries(dir).is_empty());
+    assert_eq!(own_entries(dir), [""; 0]);
 }
 
 #[test]
@@ -91,5 +91,5 @@ fn a_symbolic_link_is_a_conflict_even_if_its_name_is_reserved() {
     put(dir, manifest::MANIFEST_FILE, r#"{"link": null, "../outside": null}"#);
     std::os::unix::fs::symlink("missing", dir.join("link")).unwrap();
     assert_eq!(conflict(dir, "link").as_deref(), Some("link"));
-    assert!(own_entries(dir).is_empty());
+    assert_eq!(own_entries(dir), [""; 0]);
 }

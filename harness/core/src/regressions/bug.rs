@@ -37,7 +37,7 @@ impl BugTrigger {
     /// Builds the trigger from a run of `plan` that produced `signature`. `evidence` is `None` if the failure is that a
     /// node did not recover.
     pub fn new(plan: &Plan, history: &History, signature: Signature, evidence: Option<&Evidence>) -> BugTrigger {
-        let evidence_indexes = evidence.map(|evidence| &evidence.operations[..]).unwrap_or_default();
+        let evidence_indexes = evidence.map_or_default(|evidence| &evidence.operations[..]);
         let history_operations = history.operations().unwrap_or_default();
         let mut operations: Vec<RequiredOperation> = Vec::new();
         for operation in history_operations.iter().filter(|operation| evidence_indexes.contains(&operation.index())) {

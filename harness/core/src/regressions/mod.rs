@@ -153,8 +153,8 @@ pub fn replay_for_signature(
             heartbeat();
             if let Some(signature) = signature {
                 let trigger = read_from_run_dir(file, &capsule).filter(|trigger| trigger.signature == signature);
-                let operations = trigger.map(|trigger| trigger.operations).unwrap_or_default();
-                let effects = bug::read_results(file, &capsule).map(|results| results.effects).unwrap_or_default();
+                let operations = trigger.map_or_default(|trigger| trigger.operations);
+                let effects = bug::read_results(file, &capsule).map_or_default(|results| results.effects);
                 let faults = effects.iter().filter(|effect| effect.is_effective()).map(|effect| effect.step).collect();
                 capsule.bug = Some(Bug { signature: Some(signature), operations, faults, commit: None });
             }
@@ -170,7 +170,7 @@ pub fn replay_for_signature(
 
 /// Returns the file name of a capsule without its directory.
 pub fn file_name(file: &Path) -> String {
-    file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default()
+    file.file_name().map_or_default(|name| name.to_string_lossy().into_owned())
 }
 
 /// Saves `trial` as a regression test in `file`, creating the directory if needed. `trial` is a run of the plan in

@@ -169,8 +169,7 @@ impl ReplayResult {
     pub fn explain(&self, file: &Path) -> String {
         let file = path_argument(file);
         let (old_verdict, new_verdict) = self.old_and_new_verdict;
-        let commit_note =
-            self.commit.as_ref().map(|commit| format!(" (recorded at commit {commit})")).unwrap_or_default();
+        let commit_note = self.commit.as_ref().map_or_default(|commit| format!(" (recorded at commit {commit})"));
         if let Some(defect) = &self.defect {
             return format!("the test proves nothing{commit_note}, because even without faults, {defect}");
         }
@@ -196,12 +195,8 @@ impl ReplayResult {
                 } else {
                     format!(" and the verdict went from {} to {}", old_verdict.label(), new_verdict.label())
                 };
-                let other_failure = self
-                    .own
-                    .signatures()
-                    .first()
-                    .map(|other| format!("; the scenario also shows {other}"))
-                    .unwrap_or_default();
+                let other_failure =
+                    self.own.signatures().first().map_or_default(|other| format!("; the scenario also shows {other}"));
                 format!(
                     "the trace has changed{commit_note}{verdict_note}, but the bug did not reproduce in {} runs{other_failure}",
                     self.runs

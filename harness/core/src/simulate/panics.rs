@@ -64,7 +64,7 @@ fn install_hook() {
                 return previous_hook(info);
             }
             let message = info.payload_as_str().unwrap_or("no message").to_owned();
-            let location = info.location().map(ToString::to_string).unwrap_or_default();
+            let location = info.location().map_or_default(ToString::to_string);
             // The location is stored with the run, so it must be the same on every platform.
             let location = location.replace(std::path::MAIN_SEPARATOR, "/");
             let backtrace = Backtrace::force_capture().to_string();

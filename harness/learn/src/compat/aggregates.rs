@@ -62,12 +62,12 @@ fn to_stats(figures: &ServiceFigures) -> ServiceStats {
         let all = rate.requests.unwrap_or(UNKNOWN_SAMPLE_SIZE);
         Ratio { hits: to_u64(rate.fraction * to_f64(all)), all }
     };
-    let answered = figures.availability.map(to_ratio).unwrap_or_default();
+    let answered = figures.availability.map_or_default(to_ratio);
 
     ServiceStats {
         answered,
-        majority: figures.majority.map(to_ratio).unwrap_or_default(),
-        minority: figures.minority.map(to_ratio).unwrap_or_default(),
+        majority: figures.majority.map_or_default(to_ratio),
+        minority: figures.minority.map_or_default(to_ratio),
         // By nearest rank, these two values are their own median and 99th percentile.
         latencies: figures.p50.into_iter().chain(figures.p99).collect(),
         messages: to_u64(figures.messages_per_operation.unwrap_or_default() * to_f64(answered.all)),

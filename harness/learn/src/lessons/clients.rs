@@ -53,7 +53,7 @@ pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_reque
 
 /// Returns the values in the response to a read.
 fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValue> {
-    operation.response().map(|response| lesson.read_values(response)).unwrap_or_default()
+    operation.response().map_or_default(|response| lesson.read_values(response))
 }
 
 /// Returns the event for an operation's request and, if the operation completed, the event for its response.

@@ -188,7 +188,7 @@ impl Lesson {
             } else {
                 response.as_map().and_then(|links| links.get(&Value::text(*code)))
             };
-            let mut values = urls.map(|urls| self.values_in_urls(urls)).unwrap_or_default();
+            let mut values = urls.map_or_default(|urls| self.values_in_urls(urls));
             values.dedup();
             let to_stored_value = |value| StoredValue { value, of: (*name).to_owned(), ..StoredValue::default() };
             values.into_iter().map(to_stored_value).collect::<Vec<_>>()

@@ -50,7 +50,7 @@ fn reported_views(lesson: &Lesson, context: &ReportContext<'_>, name: &str) -> O
         let role = replica.role_at(time);
         let view = HostView {
             // No lesson needs the term or epoch.
-            role: role.map(|role| role.name.clone()).unwrap_or_default(),
+            role: role.map_or_default(|role| role.name.clone()),
             is_leader: role.is_some_and(|role| role.is_leader),
             is_inferred: false,
             holds: values_by_link.into_iter().flat_map(|(link, value)| lesson.shown_values(link, value)).collect(),

@@ -126,7 +126,7 @@ fn reports_a_row_that_contradicts_the_literature() {
             .map(literature::ExpectationResult::describe)
             .collect::<Vec<_>>()
     };
-    assert!(contradictions_for("linearizable", "0").is_empty());
+    assert_eq!(contradictions_for("linearizable", "0"), [""; 0]);
     for contradictions in [
         contradictions_for("sequential", "0"),
         contradictions_for("linearizable", "3"),

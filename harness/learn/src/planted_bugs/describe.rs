@@ -174,8 +174,7 @@ pub fn progress_line(bug_result: &BugResult) -> String {
         .alarms
         .1
         .as_ref()
-        .map(|(seed, signature)| format!(" (first: {signature} in seed {seed})"))
-        .unwrap_or_default();
+        .map_or_default(|(seed, signature)| format!(" (first: {signature} in seed {seed})"));
     let Bug { system, twin: correct_system, workload, nemesis, .. } = bug_result.bug;
     format!(
         "{system} ({workload}, {nemesis}): {anomaly} in {detections} seeds; false positives in {correct_system}: {false_positives}{first_false_positive}"

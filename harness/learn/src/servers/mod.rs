@@ -160,7 +160,7 @@ fn query_version(server: &BuiltInServer) -> String {
     let [program, arguments @ ..] = server.server.version else { return String::new() };
     let output =
         find_installed_program(program).and_then(|program| Command::new(program).args(arguments).output().ok());
-    let output = output.map(|output| [output.stdout, output.stderr].concat()).unwrap_or_default();
+    let output = output.map_or_default(|output| [output.stdout, output.stderr].concat());
     find_version_number(&String::from_utf8_lossy(&output)).to_owned()
 }
 

@@ -58,8 +58,7 @@ pub(crate) fn did_you_mean(name: &str, candidates: &mut dyn Iterator<Item = &str
         .map(|candidate| (strsim::osa_distance(name, candidate), candidate))
         .filter(|(distance, _)| *distance <= (name.len() / 3).max(1))
         .min()
-        .map(|(_, candidate)| format!(" (did you mean `{candidate}`?)"))
-        .unwrap_or_default()
+        .map_or_default(|(_, candidate)| format!(" (did you mean `{candidate}`?)"))
 }
 
 /// Formats names as code and separates them with commas. A long list ends with the number of omitted names.

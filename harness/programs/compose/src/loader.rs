@@ -34,7 +34,7 @@ pub fn discover_files(directory: &Path, variables: &Variables) -> Result<Vec<Pat
 
 /// Returns the Compose file in `directory` and its override file. The result is empty if there is no Compose file.
 pub fn default_files(directory: &Path) -> Vec<PathBuf> {
-    find_file(directory, &DEFAULT_FILE_NAMES).map(with_override_file).unwrap_or_default()
+    find_file(directory, &DEFAULT_FILE_NAMES).map_or_default(with_override_file)
 }
 
 /// Returns `file`, followed by the override file in its directory if `file` has one of the default names.

@@ -40,10 +40,7 @@ impl Set {
     /// Returns the key of the part of the set that `number` maps to. Returns an empty string if the set is not split or
     /// `number` is `None`.
     pub fn part_key(&self, number: Option<u64>) -> String {
-        self.parts
-            .zip(number)
-            .map(|(parts, number)| format!("k{}", number % u64::from(parts.get())))
-            .unwrap_or_default()
+        self.parts.zip(number).map_or_default(|(parts, number)| format!("k{}", number % u64::from(parts.get())))
     }
 }
 

@@ -55,7 +55,7 @@ fn describe(Guess { subject, assumption, .. }: &Guess) -> String {
         Assumption::RefusalIsRecovery(status) => format!(
             "was still refused{} for an object on which it had failed, which counted as a recovery. If the response is \
              expected, list it in `refused`. If not, the object may still be locked",
-            status.map(|status| format!(" with status {status}")).unwrap_or_default()
+            status.map_or_default(|status| format!(" with status {status}"))
         ),
         Assumption::LogsIn(paths) => format!(
             "repeated the requests that seem to log in, because the login had ended. If they do, set {} at the top level",

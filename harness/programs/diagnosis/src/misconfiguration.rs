@@ -103,15 +103,13 @@ pub(super) fn most_frequent_log_error(run_log: &str) -> String {
         }
     }
     let top_error = error_counts.into_values().max_by_key(|(count, line)| (*count, line.time));
-    top_error
-        .map(|(_, line)| {
-            format!(
-                ". The most frequent error in the logs may be related. {} logged: {}",
-                line.host,
-                sanitize(line.text, 300)
-            )
-        })
-        .unwrap_or_default()
+    top_error.map_or_default(|(_, line)| {
+        format!(
+            ". The most frequent error in the logs may be related. {} logged: {}",
+            line.host,
+            sanitize(line.text, 300)
+        )
+    })
 }
 
 /// The data of a run that is examined for signs of misconfiguration.

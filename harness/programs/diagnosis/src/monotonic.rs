@@ -20,7 +20,7 @@ pub(super) fn check_readings(readings: &[MonotonicReading]) -> Option<CheckerRes
         let pairs = consecutive_pairs(&counter_readings);
         if pairs.is_empty() {
             let error = counter_readings.iter().rev().find_map(|reading| reading.answer.as_ref().err());
-            let error = error.map(|error| format!(". The last request failed: {error}")).unwrap_or_default();
+            let error = error.map_or_default(|error| format!(". The last request failed: {error}"));
             vacuous_reason
                 .get_or_insert(format!("no process responded twice to the `[monotonic]` request `{name}`{error}"));
         }

@@ -73,7 +73,7 @@ fn build_evidence(error: &NodeFailure, other_node_count: usize, run_log: &str) -
         );
         reason.map(|index| truncate(log_lines[index]))
     };
-    let reason_suffix = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
+    let reason_suffix = reason.map_or_default(|reason| format!(": {reason}"));
     Evidence {
         anomaly: (*kind).to_owned(),
         summary: format!("node {node} {text}{reason_suffix}"),

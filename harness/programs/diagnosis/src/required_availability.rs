@@ -145,7 +145,7 @@ fn find_violation(
             "{node} failed {} of {} {}requests {condition}. The first error was: {}",
             failures.len(),
             requests.len(),
-            function.map(|name| format!("`{name}` ")).unwrap_or_default(),
+            function.map_or_default(|name| format!("`{name}` ")),
             sanitize(error, 200)
         ),
         operations: failures.iter().take(MIN_FAILURES).map(|request| request.index()).collect(),

@@ -31,7 +31,7 @@ pub fn history_checks<'h>(run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks
         guarantee.settled_from = index;
     }
 
-    let mut checkers = guarantee.map(|guarantee| case.checkers(guarantee, run.errors)).unwrap_or_default();
+    let mut checkers = guarantee.map_or_default(|guarantee| case.checkers(guarantee, run.errors));
     checkers.extend(required_availability::checker(case));
     checkers.extend(guarantee.and_then(|guarantee| observed_updates::checker(case, guarantee)));
     HistoryChecks { history, checkers }

@@ -157,8 +157,8 @@ fn find_go_trace<'l>(output: &[&'l str]) -> Option<TraceMatch<'l>> {
     let start = output.iter().rposition(|line| starts_with_any(line, &GO_HEADERS))?;
     let first_frame_line = start + output[start..].iter().position(|line| is_goroutine(line))? + 1;
     let end = end_of_block(output, first_frame_line, |line| !is_goroutine(line));
-    let is_user_frame = |frame: &&[&str]| !starts_with_any(frame[0], &["panic(", "runtime."]);
-    let file_line = output[first_frame_line..end].chunks_exact(2).find(is_user_frame).map(|frame| frame[1]);
+    let is_user_frame = |frame: &&[&str; 2]| !starts_with_any(frame[0], &["panic(", "runtime."]);
+    let file_line = output[first_frame_line..end].as_chunks().0.iter().find(is_user_frame).map(|frame| frame[1]);
     let location = file_line.and_then(|file_line| file_line.split(" +0x").next());
     Some(TraceMatch { line_range: start..end, exception: output[start].to_owned(), location })
 }

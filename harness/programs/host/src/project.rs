@@ -221,8 +221,8 @@ pub fn require_project(capsule: &Capsule) -> Result<(), String> {
 /// Describes how the run's programs and files on this machine differ from the recorded programs and files. Returns
 /// `None` if they match.
 pub fn describe_file_changes(capsule: &Capsule, cluster: Option<&ProgramCluster>) -> Option<String> {
-    let mut current = cluster.map(ProgramCluster::program_digests).unwrap_or_default();
-    let project_dir = cluster.map(ProgramCluster::config_dir).unwrap_or_default();
+    let mut current = cluster.map_or_default(ProgramCluster::program_digests);
+    let project_dir = cluster.map_or_default(ProgramCluster::config_dir);
     for name in capsule.files.keys() {
         current.extend(digest_of_regular_file(&project_dir.join(name)).map(|digest| (name.clone(), digest)));
     }

@@ -47,7 +47,7 @@ const LOGIN_KEYS: [&str; 3] = ["user", "password", "database"];
 
 /// An error in a config file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}{}: {reason}", path.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
+#[error("{}{}: {reason}", path.display(), line.map_or_default(|line| format!(", line {line}")))]
 pub struct ConfigFileError {
     /// The path of the config file.
     pub path: PathBuf,

@@ -71,8 +71,7 @@ impl ClusterView<'_> {
                 .prepare
                 .as_ref()
                 .or(prepare.as_ref())
-                .map(|words| self.expand_command(words, run, node))
-                .unwrap_or_default(),
+                .map_or_default(|words| self.expand_command(words, run, node)),
             files: files.iter().chain(&overrides.files).map(expand_entry).collect(),
             command,
             environment,

@@ -9,7 +9,7 @@ use super::Maelstrom;
 
 /// Returns the command-line spelling of a flag value.
 fn value_name(value: &impl ValueEnum) -> String {
-    value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    value.to_possible_value().map_or_default(|value| value.get_name().to_owned())
 }
 
 /// Returns the name and the value of the flag for each option.
@@ -19,7 +19,7 @@ fn option_flags(options: &Maelstrom) -> [(&'static str, String); 9] {
         ("latency", options.latency_ms.to_string()),
         ("latency-dist", value_name(&options.latency_dist)),
         ("topology", value_name(&options.topology)),
-        ("availability", options.availability_ppm.map(|ppm| (f64::from(ppm) / 1e6).to_string()).unwrap_or_default()),
+        ("availability", options.availability_ppm.map_or_default(|ppm| (f64::from(ppm) / 1e6).to_string())),
         ("consistency-models", options.consistency_models.join(",")),
         ("key-count", options.key_count.to_string()),
         ("max-txn-length", options.max_txn_length.to_string()),

@@ -75,7 +75,7 @@ mod tests {
         for seed in 0..200 {
             let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
             let schedule = generate_schedule(&mut labeled_rng(seed, "partition"), &cluster, phase);
-            assert!(!schedule.is_empty());
+            assert_ne!(schedule, []);
             for step in &schedule {
                 let hosts = step.fault.resolve_targets(None);
                 assert!(nodes.iter().all(|node| !step.fault.blocks(&hosts, CLIENTS, node)), "{step:?}");
@@ -85,6 +85,6 @@ mod tests {
         }
         let single_node_cluster = Cluster { nodes: nodes[..1].to_vec(), redis: None, leads: false };
         let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
-        assert!(generate_schedule(&mut labeled_rng(1, "partition"), &single_node_cluster, phase).is_empty());
+        assert_eq!(generate_schedule(&mut labeled_rng(1, "partition"), &single_node_cluster, phase), []);
     }
 }

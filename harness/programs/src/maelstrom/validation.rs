@@ -181,8 +181,7 @@ mod tests {
 
     fn violation_text(workload: WorkloadKind, request: Json, response: Json) -> String {
         find_problem(workload, &into_object(request), &into_object(response))
-            .map(|violation| violation.history_text)
-            .unwrap_or_default()
+            .map_or_default(|violation| violation.history_text)
     }
 
     #[test]

@@ -60,7 +60,7 @@ impl ProgramSupport for ProgramSupportImpl {
 
     fn settings_files(&self, cluster: &ProgramCluster) -> Vec<PathBuf> {
         let Some(file) = cluster.file.as_deref().map(Path::new) else { return Vec::new() };
-        config::load_compose_project(file).map(|project| Vec::from_iter(project.input_files)).unwrap_or_default()
+        config::load_compose_project(file).map_or_default(|project| Vec::from_iter(project.input_files))
     }
 
     fn has_fixed_addresses(&self) -> bool {

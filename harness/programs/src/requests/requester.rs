@@ -44,7 +44,7 @@ impl<'o> RequestArgs<'o> {
 
     /// Returns the texts of the placeholders `{key}`, `{value}` and `{old}`.
     pub(super) fn to_values(self) -> Values {
-        let to_text = |value: Option<&Json>| value.map(ToString::to_string).unwrap_or_default();
+        let to_text = |value: Option<&Json>| value.map_or_default(ToString::to_string);
         let texts =
             [("key", self.key.to_owned()), ("value", to_text(self.value)), ("old", to_text(self.expected_value))];
         texts.map(|(name, text)| (name.to_owned(), text.into())).into()

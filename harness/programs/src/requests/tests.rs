@@ -200,7 +200,7 @@ fn cookies_follow_their_host_and_path_until_they_are_deleted() {
     }
     assert_eq!(jar.pairs_for("api", "/auth/me", Duration::ZERO), ["b=2", "a=1="]);
     assert_eq!(jar.pairs_for("api:8000", "/authors", Duration::ZERO), ["a=1="]);
-    assert!(jar.pairs_for("auth", "/", Duration::ZERO).is_empty());
+    assert_eq!(jar.pairs_for("auth", "/", Duration::ZERO), [""; 0]);
 }
 
 #[test]

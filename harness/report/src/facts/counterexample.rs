@@ -34,7 +34,7 @@ pub(crate) fn counterexample_operations<'s, 'a>(
     context: &'s ReportContext<'a>,
     evidence: &Evidence,
 ) -> Vec<&'s Operation<'a>> {
-    let supporting_indices = typed_finding(context, evidence).map(Finding::supporting_operations).unwrap_or_default();
+    let supporting_indices = typed_finding(context, evidence).map_or_default(Finding::supporting_operations);
     let indices: BTreeSet<u64> =
         evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting_indices).collect();
     indices.into_iter().filter_map(|index| context.operation(index)).collect()

@@ -37,7 +37,7 @@ pub(crate) fn reconstruct_command(
     if let Some(command_line) = node_kind.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
         return Some((command_match, command_line));
     }
-    let flags = config.map(|config| config.non_default_flags(&case.registry)).unwrap_or_default();
+    let flags = config.map_or_default(|config| config.non_default_flags(&case.registry));
     let command =
         format!("run {} --workload {} --nemesis {nemesis_list}{flags}", case.system_flags(system), case.workload.name);
     Some((command_match, Launcher::for_system(system).run_command(&command, seeds)))

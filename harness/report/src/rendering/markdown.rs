@@ -64,7 +64,7 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
 /// Renders the title, the summary and its steps. Also returns the figure, if one is wanted.
 fn render_summary(context: &ReportContext<'_>, has_figure: bool) -> (MarkdownWriter, Option<Figure>) {
     let account = context.account();
-    let names = account.as_ref().map(|account| ValueNames::new(context, account)).unwrap_or_default();
+    let names = account.as_ref().map_or_default(|account| ValueNames::new(context, account));
     let lines = summary::lines_for_file(context, account.as_ref());
     let steps: Vec<_> = lines.iter().flat_map(|line| line.steps.clone()).collect();
     let account = has_figure.then(|| account.or_else(|| messages::select(context))).flatten();

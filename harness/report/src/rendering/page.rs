@@ -55,7 +55,7 @@ fn header_html(context: &ReportContext<'_>, account: Option<&Account<'_>>, lead:
     let lines = summary::lines_for_file(context, account);
     let steps = lines.iter().map(|line| line.steps.as_slice()).find(|steps| !steps.is_empty()).unwrap_or_default();
     let sentences = SentenceStyle {
-        names: account.map(|account| ValueNames::new(context, account)).unwrap_or_default(),
+        names: account.map_or_default(|account| ValueNames::new(context, account)),
         scope: counterexample::first_link_scope(context),
     };
 

@@ -179,7 +179,7 @@ impl TerminalWriter {
                     format!("  {}", pad_str(&to_single_line(text), *width, Alignment::Left, None))
                 });
                 let row_prefix = format!("{}  ", padded_cells.collect::<String>());
-                let text = row.last().map(String::as_str).unwrap_or_default();
+                let text = row.last().map_or_default(String::as_str);
                 self.write_paragraph(text, &row_prefix, &" ".repeat(leading_width));
             }
         } else if leading_width + last_column_width <= self.options.width {

@@ -31,7 +31,7 @@ impl Account<'_> {
         let hosts = format_hosts(&fact.hosts);
         let peers = format_hosts(&fact.peers);
         let operation = format!("#{}", fact.operation.unwrap_or_default());
-        let purpose = fact.operation.map(|index| format!(" for #{index}")).unwrap_or_default();
+        let purpose = fact.operation.map_or_default(|index| format!(" for #{index}"));
         let trigger = fact.trigger.map(|position| &self.lineage[position]);
         let states = self.describe_states(fact);
 
@@ -43,11 +43,11 @@ impl Account<'_> {
             FactKind::Responded => {
                 let own = context.operation(fact.operation);
                 let verb = if own.is_some_and(only_observes) { "responded to" } else { "acknowledged" };
-                format!("{hosts} {verb} {} {operation}{states}", own.map(|own| shorten(own.f())).unwrap_or_default())
+                format!("{hosts} {verb} {} {operation}{states}", own.map_or_default(|own| shorten(own.f())))
             }
             FactKind::Changed { key, value } => {
                 let change = self.describe_change(key, value.as_ref());
-                let origin = trigger.map(|message| self.describe_origin(context, message)).unwrap_or_default();
+                let origin = trigger.map_or_default(|message| self.describe_origin(context, message));
                 format!("{} {change}{purpose}{origin}{}", fact.hosts[0], describe_followers(fact))
             }
             FactKind::Rejected { offered, kept } => {
@@ -63,7 +63,7 @@ impl Account<'_> {
             FactKind::Stopped(family) => format!("{hosts} {}{states}", describe_stop(family)),
             FactKind::Restarted => format!("{hosts} restarted{states}"),
             FactKind::Blocked(family) => {
-                let message = trigger.map(|message| self.name_message(message)).unwrap_or_default();
+                let message = trigger.map_or_default(|message| self.name_message(message));
                 let fate = match *family {
                     "partition" => "was stopped by the partition",
                     "loss" if trigger.is_some_and(|message| message.arrival_time().is_some()) => {
@@ -274,7 +274,7 @@ pub(crate) fn describe_stop(family: &str) -> &'static str {
 }
 
 pub(crate) fn describe_role(role: &Role) -> String {
-    let term = role.term.map(|(label, number)| format!(" ({label} {number})")).unwrap_or_default();
+    let term = role.term.map_or_default(|(label, number)| format!(" ({label} {number})"));
     format!("{}{term}", shorten(&role.name))
 }
 
@@ -284,7 +284,7 @@ pub(crate) fn shorten(text: &str) -> String {
 
 /// Formats a value with its version.
 pub(super) fn quote(value: &StoredValue) -> String {
-    quote_text(value) + &value.version.as_ref().map(|version| format!(" ({version})")).unwrap_or_default()
+    quote_text(value) + &value.version.as_ref().map_or_default(|version| format!(" ({version})"))
 }
 
 /// Formats a value without its version. A node's own description, such as `2 visits`, gets no quotes.

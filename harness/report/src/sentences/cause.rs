@@ -36,7 +36,7 @@ impl Cause {
             steps.sort_by_key(|step| step.at);
         }
 
-        let clauses = account.map(|account| deciding::clauses(context, account)).unwrap_or_default();
+        let clauses = account.map_or_default(|account| deciding::clauses(context, account));
         let sentences = clauses.iter().map(|clause| formatting::to_sentence(context, clause));
         let is_unclaimed =
             context.class() == Some(AnomalyClass::OutsideClaim) && context.case.settings().has_known_design;

@@ -40,7 +40,7 @@ struct Writer<'a, 'r> {
 
 impl Writer<'_, '_> {
     fn name(&self, index: Option<u64>) -> String {
-        self.context.operation(index).map(name_operation).unwrap_or_default()
+        self.context.operation(index).map_or_default(name_operation)
     }
 
     fn name_write(&self) -> String {
@@ -110,7 +110,7 @@ impl Writer<'_, '_> {
 
         let event = match &loss.kind {
             LossKind::Overruled { own, kept, .. } => {
-                let version = |value: &StoredValue| value.version.as_ref().map(ToString::to_string).unwrap_or_default();
+                let version = |value: &StoredValue| value.version.as_ref().map_or_default(ToString::to_string);
                 let reason = if version(kept) == version(own) { ", in a tie" } else { "" };
                 format!("{} lost to the {} write {} on {hosts}{reason}", quote(own), self.relate(kept), quote(kept))
             }
@@ -221,8 +221,6 @@ impl Writer<'_, '_> {
     }
 
     fn describe_origin(&self, message: Option<usize>) -> String {
-        message
-            .map(|position| self.account.describe_origin(self.context, &self.account.lineage[position]))
-            .unwrap_or_default()
+        message.map_or_default(|position| self.account.describe_origin(self.context, &self.account.lineage[position]))
     }
 }

@@ -52,7 +52,7 @@ pub(super) fn name_operation(operation: &Operation<'_>) -> String {
 
 /// Returns a phrase such as ` at n1`, or nothing if the history does not name the node.
 pub(crate) fn node_suffix(operation: &Operation<'_>) -> String {
-    operation.invocation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default()
+    operation.invocation.node.as_ref().map_or_default(|node| format!(" at {node}"))
 }
 
 /// Returns a reference such as `#4` for each operation.
@@ -154,7 +154,7 @@ pub fn format_request(operation: &Operation<'_>) -> String {
 /// Formats a request like [`format_request`]. `login` is the number of the client whose login an action uses.
 pub(crate) fn format_request_with_login(operation: &Operation<'_>, login: Option<u32>) -> String {
     if let Some(record) = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation)) {
-        let login = login.map(|client| format!(" (login {client})")).unwrap_or_default();
+        let login = login.map_or_default(|client| format!(" (login {client})"));
         return format!("{}{login}: {}", operation.f(), record.display_request());
     }
     let (function, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);

@@ -32,10 +32,8 @@ pub(crate) enum Part<'a> {
 impl ValueNames {
     /// Names the values of the counterexample, and then those that the replicas held during the account.
     pub(crate) fn new(context: &ReportContext<'_>, account: &Account<'_>) -> ValueNames {
-        let mut operations = context
-            .counterexample()
-            .map(|(_, evidence)| counterexample_operations(context, evidence))
-            .unwrap_or_default();
+        let mut operations =
+            context.counterexample().map_or_default(|(_, evidence)| counterexample_operations(context, evidence));
         operations.extend(context.operations_at(&account.operations));
         let own_values =
             operations.iter().flat_map(|operation| [written_value(operation), seen_value(operation).map(text)]);

@@ -157,7 +157,7 @@ fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
     // Without the final lookup, the control cannot show that the process is lost, so it gets that lookup.
     fixed.plan.finale.clear();
     let control = Control::run(&context, fixed).unwrap();
-    assert!(!control.case.finale.is_empty());
+    assert_ne!(control.case.finale, []);
     assert_eq!(Trial::run(control.case).unwrap().results.overall, Overall::Valid);
 }
 

@@ -183,7 +183,7 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
     let update_error = |error| {
         CliError::internal(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
     };
-    let commit_suffix = outcome.commit.as_ref().map(|commit| format!(" at commit {commit}")).unwrap_or_default();
+    let commit_suffix = outcome.commit.as_ref().map_or_default(|commit| format!(" at commit {commit}"));
     let close_comment = format!(
         "Closed by netsplit. The failure no longer reproduces{commit_suffix}, either in the recorded run or in variations of it."
     );

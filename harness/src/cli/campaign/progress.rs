@@ -68,7 +68,7 @@ impl Progress {
 
     /// Formats the status line, such as `1200 of 5000 runs, 85 runs/s, 2 findings, 44s left`.
     fn status_line(&self, elapsed: Duration) -> String {
-        let total_suffix = self.total_runs.map(|total| format!(" of {total}")).unwrap_or_default();
+        let total_suffix = self.total_runs.map_or_default(|total| format!(" of {total}"));
         let elapsed_ms = elapsed.as_millis().max(1);
         let new_runs = u128::from(self.completed_runs - self.resumed_runs);
         let rate = match new_runs * 1000 / elapsed_ms {

@@ -101,6 +101,6 @@ mod tests {
 
         assert_eq!(clip_to(2), ["Cause     first", "          second"]);
         assert_eq!(clip_to(1), ["Cause     first…"]);
-        assert!(clip_to(0).is_empty());
+        assert_eq!(clip_to(0), [""; 0]);
     }
 }

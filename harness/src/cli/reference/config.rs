@@ -46,7 +46,7 @@ fn collection_name(collection: &str, element: &Value) -> String {
 fn describe(path: &str, rule: &Value, schema: &Value) -> String {
     let description = rule["description"].as_str().and_then(|text| text.lines().next());
     let description = description.unwrap_or_else(|| panic!("{path} has no description")).replace(" Default: none.", "");
-    let range = rule.get("maximum").map(|max| format!(", {}–{max}", rule["minimum"])).unwrap_or_default();
+    let range = rule.get("maximum").map_or_default(|max| format!(", {}–{max}", rule["minimum"]));
     let values = rule.get("items").unwrap_or(rule)["enum"].as_array().filter(|values| values.len() <= MAX_ENUM_VALUES);
     let default = rule.get("default").map(Value::to_string).filter(|text| !["[]", "{}", "\"\""].contains(&&**text));
     let aliases = properties(schema).filter(|(_, other)| other["$ref"] == format!("#/properties/{path}"));

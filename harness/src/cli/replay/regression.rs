@@ -79,7 +79,7 @@ fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> Res
     })?;
     let bug = saved.bug.clone().unwrap_or_default();
     let bug_name = bug.signature.as_ref().map_or_else(|| "any failure".into(), ToString::to_string);
-    let commit = bug.commit.map(|commit| format!(", at commit {commit}")).unwrap_or_default();
+    let commit = bug.commit.map_or_default(|commit| format!(", at commit {commit}"));
     print_info(&format!("saved    {} as a regression test for {bug_name}{commit}", file.display()));
     Ok(saved)
 }

@@ -53,7 +53,7 @@ pub(super) fn find_violation(
         gdb.stop_at_crash(&trial.recording, violation.time);
     }
     print_progress(&status.describe());
-    let location = violation.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+    let location = violation.node.as_ref().map_or_default(|node| format!(" on {node}"));
     let mut lines: Vec<(Duration, String)> =
         violation.earlier_events.iter().map(|(time, event)| (*time, describe_event(event))).collect();
     lines.push((violation.time, format!("the violation{location}")));

@@ -170,7 +170,7 @@ fn describe_family(placements: &[&AttemptResult<'_>]) -> String {
         Overall::Valid if stop_count > 0 => format!("{total} valid, but the service stops in {stop_count}"),
         Overall::Valid => format!("{total} valid"),
         verdict => {
-            let example = worst.attempt.fault.map(Fault::to_string).unwrap_or_default();
+            let example = worst.attempt.fault.map_or_default(Fault::to_string);
             format!("{count} of {total} {}, such as: {example}", verdict.label())
         }
     }

@@ -64,7 +64,7 @@ pub(super) fn print_header(first_case: &Case, redis_version: Option<&str>) {
         print_info(&format!("The data is in a real Redis server (redis-server {version})."));
     }
 
-    let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
+    let timeouts = first_case.node_kind().server().map_or_default(Server::timeouts);
     if is_verbose() && !timeouts.is_empty() {
         let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
         print_info(&format!("timeouts    {}", timeouts.join(", ")));

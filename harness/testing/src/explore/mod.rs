@@ -445,7 +445,7 @@ fn core_count() -> usize {
 
 /// Returns the directory of the crate under test, from `CARGO_MANIFEST_DIR`.
 fn crate_dir() -> PathBuf {
-    std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from).unwrap_or_default()
+    std::env::var_os("CARGO_MANIFEST_DIR").map_or_default(PathBuf::from)
 }
 
 /// Returns Cargo's target directory, which is the nearest ancestor of the test executable that contains `CACHEDIR.TAG`.

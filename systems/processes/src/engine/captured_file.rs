@@ -35,7 +35,7 @@ impl Engine {
 
     /// Returns the captured writes since the last call, in order.
     pub fn take_captured_writes(&mut self) -> Vec<CapturedWrite> {
-        self.captured_file.as_mut().map(|file| std::mem::take(&mut file.unreported_writes)).unwrap_or_default()
+        self.captured_file.as_mut().map_or_default(|file| std::mem::take(&mut file.unreported_writes))
     }
 
     /// Creates the captured file for a program that is starting. A power loss may have removed its directory.

@@ -69,7 +69,7 @@ impl Engine {
                 (Some(_), _) => ESTABLISHED,
                 (None, true) => LISTEN,
                 // A TCP socket that is neither listening nor connected is not listed.
-                (None, false) => Some(CLOSED).filter(|_| is_udp && local_address.port() > 0)?,
+                (None, false) => (is_udp && local_address.port() > 0).then_some(CLOSED)?,
             };
             Some((inode, local_address, remote_address.unwrap_or(family.unspecified_address()), state))
         });

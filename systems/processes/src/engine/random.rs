@@ -7,8 +7,8 @@ use rand_chacha::rand_core::{RngCore, SeedableRng};
 /// Creates the RNG for one boot of `node`. `boot_index` is 0 for the first boot.
 pub(crate) fn node_rng(seed: u64, node: usize, boot_index: u64) -> ChaCha8Rng {
     let mut seed_bytes = [0; 32];
-    for (chunk, number) in seed_bytes.chunks_exact_mut(8).zip([seed, node as u64, boot_index]) {
-        chunk.copy_from_slice(&number.to_le_bytes());
+    for (chunk, number) in seed_bytes.as_chunks_mut().0.iter_mut().zip([seed, node as u64, boot_index]) {
+        *chunk = number.to_le_bytes();
     }
     ChaCha8Rng::from_seed(seed_bytes)
 }

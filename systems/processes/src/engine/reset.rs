@@ -26,7 +26,7 @@ impl Engine {
     pub fn timeouts(&self, end: End) -> Timeouts {
         let inode = self.sockets.connections.get(&end).map(|connection| connection.inode);
         let socket = inode.and_then(|inode| self.sockets.by_inode.get(&inode));
-        socket.map(|socket| socket.options.timeouts()).unwrap_or_default()
+        socket.map_or_default(|socket| socket.options.timeouts())
     }
 
     /// Resets a program's connection, so that its next read or write fails. If the program has not accepted the

@@ -49,7 +49,8 @@ impl Engine {
         let instruction_count = memory.read_u32(call.args[2])? as u16;
         let address = memory.read_u64(call.args[2] + 8)?;
         let original_filter = memory.read_bytes(address, instruction_count as usize * 8)?;
-        let patched_filter: Vec<u8> = original_filter.chunks_exact(8).flat_map(patch_instruction).collect();
+        let patched_filter: Vec<u8> =
+            original_filter.as_chunks().0.iter().copied().flat_map(patch_instruction).collect();
         // The filter may be in read-only memory.
         poke(call.tid, address, &patched_filter)?;
         self.thread(call.thread).pending_filter =
@@ -89,15 +90,14 @@ impl Engine {
 }
 
 /// Rewrites an instruction that denies a call to return `SECCOMP_RET_TRACE`. Other instructions are unchanged.
-fn patch_instruction(instruction: &[u8]) -> [u8; 8] {
-    let mut patched_instruction: [u8; 8] = instruction.try_into().expect("eight bytes");
-    let [code_low, code_high, _, _, constant @ ..] = patched_instruction;
+fn patch_instruction(mut instruction: [u8; 8]) -> [u8; 8] {
+    let [code_low, code_high, _, _, constant @ ..] = instruction;
     if u16::from_le_bytes([code_low, code_high]) == BPF_RETURN_CONSTANT
         && let Some(trace_data) = denial_trace_data(u32::from_le_bytes(constant))
     {
-        patched_instruction[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | trace_data).to_le_bytes());
+        instruction[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | trace_data).to_le_bytes());
     }
-    patched_instruction
+    instruction
 }
 
 /// Returns the trace data that encodes a filter's return value, or `None` if the value does not deny the call.

@@ -170,7 +170,7 @@ pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched_
 pub(crate) fn read_iovecs(memory: Memory, iov: u64, iovcnt: u64) -> Result<Vec<(u64, u64)>, Errno> {
     let bytes = memory.read_bytes(iov, iovcnt.min(1024) as usize * 16)?;
     let parse_u64 = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 bytes"));
-    Ok(bytes.chunks_exact(16).map(|iovec| (parse_u64(&iovec[..8]), parse_u64(&iovec[8..]))).collect())
+    Ok(bytes.as_chunks::<16>().0.iter().map(|iovec| (parse_u64(&iovec[..8]), parse_u64(&iovec[8..]))).collect())
 }
 
 pub(crate) fn set_nonblocking(fd: &impl AsFd, nonblocking: bool) -> Result<(), Errno> {

@@ -81,7 +81,7 @@ impl StreamCauses {
         // An end of the same side belongs to an earlier connection on this port, which never got its other end.
         let half_open_connections = &mut recorder.lock().half_open_connections;
         let other_end = half_open_connections.remove(&key).filter(|(side, _)| *side != is_initiator);
-        let pipes = other_end.as_ref().map(|(_, pipes)| pipes.clone()).unwrap_or_default();
+        let pipes = other_end.as_ref().map_or_default(|(_, pipes)| pipes.clone());
         if other_end.is_none() {
             half_open_connections.insert(key, (is_initiator, pipes.clone()));
         }
@@ -107,7 +107,7 @@ impl StreamCauses {
     }
 
     fn last_read(&self) -> Parents {
-        self.0.as_ref().map(|end| end.with_incoming(|pipe| pipe.last_read)).unwrap_or_default()
+        self.0.as_ref().map_or_default(|end| end.with_incoming(|pipe| pipe.last_read))
     }
 
     /// Announces a frame, so that one write can consist of several messages.

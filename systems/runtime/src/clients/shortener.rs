@@ -327,7 +327,7 @@ fn parse_redirect(response: &Response<Bytes>) -> Result<Vec<String>, CallError> 
 /// body. If the two differ, the returned target contains both, so it cannot match any real link.
 fn redirect_targets(response: &Response<Bytes>) -> Vec<String> {
     let header_text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-    let (location, body) = (response.headers().get(LOCATION).map(header_text).unwrap_or_default(), body_text(response));
+    let (location, body) = (response.headers().get(LOCATION).map_or_default(header_text), body_text(response));
     let primary_target =
         if location == body { body } else { format!("{location:?} in the header and {body:?} in the text") };
     let sibling_links = response.headers().get_all(LINK).iter().map(header_text);

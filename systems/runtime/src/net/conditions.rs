@@ -254,7 +254,7 @@ impl LinkConditions {
     /// Returns the number of messages from `from` to `to` that each fault has affected so far.
     pub fn fault_counts(&self, from: &str, to: &str) -> MessageFaultCounts {
         let links = self.links.lock();
-        links.get(from).and_then(|links| links.get(to)).map(|link| link.counts).unwrap_or_default()
+        links.get(from).and_then(|links| links.get(to)).map_or_default(|link| link.counts)
     }
 
     /// Queues `size_bytes` behind earlier data and returns the time at which the transmission completes. Returns `None`

@@ -397,7 +397,7 @@ impl Stream {
     fn new(socket: Socket, connection: Connection, peer: Arc<str>, net: Net) -> Stream {
         let tap = StreamTap::new(&socket, &net, &peer, !connection.is_initiator);
         let open_causes = |recorder| StreamCauses::open(recorder, &net.local_host, &peer, connection);
-        let causes = net.cause_recorder().map(open_causes).unwrap_or_default();
+        let causes = net.cause_recorder().map_or_default(open_causes);
         Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false, tap, causes }
     }
 

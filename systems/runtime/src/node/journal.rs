@@ -162,7 +162,7 @@ mod tests {
     fn journal_with_two_records() -> (SimulatedDisk, Journal<String>) {
         let disk = SimulatedDisk::default();
         let (journal, records) = Journal::<String>::open(&disk.disk(), "journal").unwrap();
-        assert!(records.is_empty());
+        assert_eq!(records, [""; 0]);
         journal.append(&"one".to_owned()).unwrap();
         journal.append(&"two".to_owned()).unwrap();
         (disk, journal)

@@ -161,7 +161,7 @@ mod tests {
     #[test]
     fn reads_errors_and_discarded_transactions_are_not_logged() {
         let lines = ["get a", "incr", "del a", "multi", "set a 1", "discard", "multi", "get a", "exec"];
-        assert!(run_commands(&lines).1.is_empty());
+        assert_eq!(run_commands(&lines).1, b"");
     }
 
     #[test]

@@ -74,7 +74,7 @@ impl Replica {
 
     /// Returns a link's state. An unknown link is equivalent to a link with no changes.
     pub(super) fn link(&self, code: &str) -> Link {
-        self.links.get(code).map(|link| Link::clone(link)).unwrap_or_default()
+        self.links.get(code).map_or_default(|link| Link::clone(link))
     }
 
     /// Returns the time of the latest change to any link.

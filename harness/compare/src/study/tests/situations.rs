@@ -39,7 +39,7 @@ fn a_bridge_leaves_one_node_that_reaches_all_others() {
     let settings = ComparisonSettings { nodes: Some(3), ..ComparisonSettings::default() };
     for seed in 0..20 {
         let case = Run::under_first_nemesis("bridge", "retarget", seed).plan(&compared("quorum"), &settings).unwrap();
-        assert!(!case.schedule.is_empty());
+        assert_ne!(case.schedule, []);
         for step in &case.schedule {
             let reaches_all = |node: &&String| !case.nodes.iter().any(|peer| step.fault.blocks(&[], node, peer));
             assert_eq!(case.nodes.iter().filter(reaches_all).count(), 1, "{step:?}");

@@ -90,7 +90,7 @@ pub fn find_by_name<T>(
 pub fn did_you_mean<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> String {
     let names: Vec<&str> = names.collect();
     let suggestion = find_equivalent(name, &names).or_else(|| most_similar(name, &names));
-    suggestion.map(|valid_name| format!(" (did you mean `{valid_name}`?)")).unwrap_or_default()
+    suggestion.map_or_default(|valid_name| format!(" (did you mean `{valid_name}`?)"))
 }
 
 /// Returns the valid name that differs from `name` only in case and separators, or that is a synonym of `name`.

@@ -75,7 +75,7 @@ impl GoBuild {
                 _ => {}
             }
         }
-        let source = sources.first().map(|source| expand(source)).unwrap_or_default();
+        let source = sources.first().map_or_default(|source| expand(source));
         let is_file = Path::new(&source).extension().is_some_and(|extension| extension == "go");
         if source.ends_with("...") || sources.len() > 1 && !is_file {
             return None;

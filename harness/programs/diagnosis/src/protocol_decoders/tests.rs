@@ -81,7 +81,7 @@ fn a_split_message_is_decoded_with_its_last_packet() {
 #[test]
 fn decoding_stops_after_missing_bytes_until_the_port_is_reused() {
     let mut connections = erlang_connection();
-    assert!(connections.read(&packet(Client, 500), &[0; 400]).is_empty());
+    assert_eq!(connections.read(&packet(Client, 500), &[0; 400]), [""; 0]);
     connections.assert_decodes_to(Client, &length_prefixed(&[]), "");
     connections.assert_decodes_to(Client, ERLANG_HELLO, "handshake: this is a@b");
 }

@@ -35,7 +35,7 @@ pub fn format_log_section(crashes: &[ProgramCrash]) -> String {
 /// Returns a line that describes a crash, followed by up to `max_frames` indented frames. The text is safe to print.
 pub fn describe(crash: &ProgramCrash, max_frames: usize) -> Vec<String> {
     let ProgramCrash { node, pid, time, .. } = crash;
-    let address = crash.fault_address.map(|address| format!(", fault address {address:#x}")).unwrap_or_default();
+    let address = crash.fault_address.map_or_default(|address| format!(", fault address {address:#x}"));
     let mut lines = vec![format!(
         "{} (pid {pid}) on {node} crashed at {:.3}s with {}{address}",
         sanitize(&crash.program, 100),

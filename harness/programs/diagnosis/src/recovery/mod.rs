@@ -278,7 +278,7 @@ impl<'r> RecoveryAnalysis<'r> {
         let after_last_fault = || {
             // The probes end with a failure only if their time has run out.
             let last_probe = self.attempts.last().filter(|attempt| attempt.index.is_none())?;
-            Some((*self.periods.last()?, last_probe)).filter(|_| last_probe.error.is_some())
+            last_probe.error.is_some().then_some((*self.periods.last()?, last_probe))
         };
         let (period, failure) = between_faults.or_else(after_last_fault)?;
         Some(Problem::NotRecovered { failure: failure.clone(), healed_at: period.start, next_fault: period.end })

@@ -129,7 +129,7 @@ impl Targeting {
             return;
         }
         let has_target = |side: &Vec<String>| side.iter().any(|host| host != CLIENTS && self.may_target(host));
-        let mut targets = sides.iter().position(has_target).map(|index| sides.remove(index)).unwrap_or_default();
+        let mut targets = sides.iter().position(has_target).map_or_default(|index| sides.remove(index));
         targets.retain(|host| self.may_target(host));
         *sides = vec![targets, sides.concat()];
     }

@@ -104,8 +104,7 @@ fn violation_time_ms(search: &Search<'_>) -> Option<u64> {
 /// Returns the operations in the evidence, or else the last operations before the violation, together with the
 /// operations whose responses they use.
 fn suspect_operations(search: &Search<'_>, pinned_plan: &Plan, violation_ms: Option<u64>) -> BTreeSet<OpPosition> {
-    let mut suspects =
-        earliest_evidence(search).map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
+    let mut suspects = earliest_evidence(search).map_or_default(|evidence| evidence_op_positions(search, evidence));
     if let Some(violation_ms) = violation_ms.filter(|_| suspects.is_empty()) {
         let has_started = |(client, index): &OpPosition| pinned_plan.scripts[*client][*index].at_ms <= violation_ms;
         suspects = all_op_positions(pinned_plan).into_iter().rev().filter(has_started).take(SUSPECT_OP_COUNT).collect();

@@ -151,8 +151,7 @@ pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), Simulatio
 
 /// Removes operations that are not in the counterexample, using delta debugging.
 pub(super) fn remove_other_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let counterexample =
-        earliest_evidence(search).map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
+    let counterexample = earliest_evidence(search).map_or_default(|evidence| evidence_op_positions(search, evidence));
     let required_ops: Vec<PlannedOp> =
         counterexample.iter().map(|(client, index)| search.plan().scripts[*client][*index].clone()).collect();
     let removable_ops = |plan: &Plan| -> Vec<OpPosition> {
@@ -240,8 +239,7 @@ impl Neighborhood {
     fn new(search: &Search<'_>) -> Neighborhood {
         let mut pinned_plan = pin_to_recorded_times(search);
         let first_evidence = earliest_evidence(search);
-        let mut counterexample =
-            first_evidence.map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
+        let mut counterexample = first_evidence.map_or_default(|evidence| evidence_op_positions(search, evidence));
         // An application's rule can break long after the operation, when a fault hits its background work.
         let has_services = search.plan().settings().has_services;
         let has_no_final_read =

@@ -25,7 +25,7 @@ const COPY_COUNT: u64 = 150;
 pub(super) fn try_retimed_transactions(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let plan = search.plan();
     let counterexample_positions =
-        matching_evidence(search).next().map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
+        matching_evidence(search).next().map_or_default(|evidence| evidence_op_positions(search, evidence));
     let counterexample: Vec<&PlannedOp> =
         counterexample_positions.iter().map(|(client, index)| &plan.scripts[*client][*index]).collect();
     let op_count = all_op_positions(plan).len();

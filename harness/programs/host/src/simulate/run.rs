@@ -68,7 +68,7 @@ pub(crate) fn record(case: &Case, purpose: Purpose, options: &DebugOptions, canc
         oversized_results: OversizedResults::default(),
     };
     let result = run.execute(cancel_flag);
-    let observations = run.programs.take().map(|programs| programs.take_observations(case)).unwrap_or_default();
+    let observations = run.programs.take().map_or_default(|programs| programs.take_observations(case));
 
     run.inspector.mask_files(&secrets);
     let result = match result {

@@ -31,7 +31,7 @@ pub(super) struct LoginRole {
 }
 
 fn path_of(step: &Action) -> String {
-    step.request().urls().next().map(|(_, url)| simplify_path(split_url(url).1)).unwrap_or_default()
+    step.request().urls().next().map_or_default(|(_, url)| simplify_path(split_url(url).1))
 }
 
 fn is_read(step: &Action) -> bool {

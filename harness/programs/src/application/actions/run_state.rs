@@ -169,12 +169,12 @@ impl RunState {
     /// Returns the constants, and the values of the last repetition of `[setup]`.
     pub(super) fn shared_values(&self) -> Values {
         let mut values = self.constants.clone();
-        values.extend(self.setups.last().map(|op| self.exports_of(op)).unwrap_or_default());
+        values.extend(self.setups.last().map_or_default(|op| self.exports_of(op)));
         values
     }
 
     pub(super) fn exports_of(&self, op: &PlannedAction) -> Values {
-        self.exports.borrow().get(&op.number).map(|(_, values)| values.clone()).unwrap_or_default()
+        self.exports.borrow().get(&op.number).map_or_default(|(_, values)| values.clone())
     }
 
     /// Makes the values of an acknowledged operation available to later operations.

@@ -10,7 +10,7 @@ use crate::requests::to_plain_text;
 
 /// Returns the rows of `rows` in the form in which they are compared with `other`.
 pub(super) fn align(rows: &Rows, other: &Rows) -> Vec<Json> {
-    let other_row = other.items.first().map(unpack).unwrap_or_default();
+    let other_row = other.items.first().map_or_default(unpack);
     match (&rows.shape, &other.shape) {
         // A counter does not exist before its first increment.
         _ if rows.items.is_empty()

@@ -156,7 +156,7 @@ pub(super) fn same_rows(
     let (actual, expected) = (subtract(rows, other_rows), subtract(other_rows, rows));
     let first_row = actual.first().or(expected.first())?;
     let [own_cells, other_cells] =
-        [&actual, &expected].map(|rows| rows.first().map(|row| identifiers(&unpack(row))).unwrap_or_default());
+        [&actual, &expected].map(|rows| rows.first().map_or_default(|row| identifiers(&unpack(row))));
     let distinct_values = [(&own_cells, &other_cells), (&other_cells, &own_cells)]
         .map(|(cells, others)| cells.iter().filter(|cell| !others.contains(cell)).cloned().collect());
     let mismatch = Mismatch::Disagreement {

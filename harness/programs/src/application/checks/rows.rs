@@ -192,7 +192,7 @@ fn returns_pairs(words: &[String]) -> bool {
 }
 
 pub(super) fn pairs_to_object(items: &[Json]) -> Json {
-    items.chunks_exact(2).map(|pair| (to_plain_text(&pair[0]), pair[1].clone())).collect()
+    items.as_chunks().0.iter().map(|[key, value]| (to_plain_text(key), value.clone())).collect()
 }
 
 /// Returns the first token of a pointer if it is the name of a member.

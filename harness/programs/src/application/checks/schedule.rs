@@ -235,7 +235,7 @@ impl<'c> Monitor<'c> {
 
     fn fail(&mut self, timeline: &Timeline<'_>, observation: Observation) {
         let violation = CheckViolation { at: timeline.now(), last_held_at: self.record.last_held_at, observation };
-        self.record.violation = Some(violation).filter(|_| self.record.kind != CheckKind::Sometimes);
+        self.record.violation = (self.record.kind != CheckKind::Sometimes).then_some(violation);
         self.count(timeline, false);
     }
 

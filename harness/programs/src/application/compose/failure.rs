@@ -72,8 +72,7 @@ impl BrokenService<'_> {
                 "`{program}` is created by the Docker build, which netsplit does not run; build it locally as `{}`{}",
                 display_path(path),
                 (missing.go_package.as_deref())
-                    .map(|directory| format!(" from the Go package in `{}`", display_path(directory)))
-                    .unwrap_or_default()
+                    .map_or_default(|directory| format!(" from the Go package in `{}`", display_path(directory)))
             ),
             (Some(program), None) => format!(
                 "`{program}` was not found in the project, the active virtualenv or the PATH; netsplit does not run \

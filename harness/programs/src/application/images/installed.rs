@@ -44,7 +44,7 @@ pub fn describe_installed(reference: &str) -> Result<Option<String>, NotInstalle
     let server = require_server(reference, parsed_reference)?;
     let mut command = Command::new(version_program.map_or_else(|| server.clone(), |name| server.with_file_name(name)));
     let output = between_runs(|| command.arg(argument).stdin(Stdio::null()).output());
-    let output = output.map(|output| [output.stdout, output.stderr].concat()).unwrap_or_default();
+    let output = output.map_or_default(|output| [output.stdout, output.stderr].concat());
     let output = String::from_utf8_lossy(&output);
     let product = products.iter().find(|product| output.contains(**product)).or(products.last()).unwrap_or(&"");
     let version = find_version(&output).unwrap_or("of an unknown version");

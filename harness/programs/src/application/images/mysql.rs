@@ -162,7 +162,7 @@ fn define_settings(setup: &mut Setup<'_>) -> Result<Option<String>, ImageError> 
 fn create_account(user: &str, host: &str, identification: &str, scope: Option<&str>) -> String {
     let account = format!("{}@{}", quote(user, '\''), quote(host, '\''));
     let grant_option = if user == "root" { " WITH GRANT OPTION" } else { "" };
-    let grant = scope.map(|scope| format!("GRANT ALL ON {scope} TO {account}{grant_option};\n")).unwrap_or_default();
+    let grant = scope.map_or_default(|scope| format!("GRANT ALL ON {scope} TO {account}{grant_option};\n"));
     format!("CREATE USER IF NOT EXISTS {account} {identification};\n{grant}")
 }
 

@@ -229,7 +229,7 @@ fn parse_row_count(tag: &str) -> Option<u64> {
 fn parse_server_error(body: &ErrorResponseBody) -> Result<(QueryError, bool), WireError> {
     let fields = body.fields().map(|field| Ok((field.type_(), excerpt(&String::from_utf8_lossy(field.value_bytes())))));
     let fields: BTreeMap<u8, String> = fields.collect().map_err(invalid_message)?;
-    let [code, message] = [b'C', b'M'].map(|kind| fields.get(&kind).map_or("", String::as_str));
+    let [code, message] = b"CM".map(|kind| fields.get(&kind).map_or("", String::as_str));
     // Prefer the severity in field `V`, because field `S` is localized. Old servers and other implementations of the
     // protocol do not send `V`.
     let is_fatal = fields.get(&b'V').or(fields.get(&b'S')).is_none_or(|severity| severity != "ERROR");

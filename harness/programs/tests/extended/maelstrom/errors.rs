@@ -45,5 +45,5 @@ fn an_operation_that_is_never_supported_is_a_finding() {
             .collect()
     };
     assert_eq!(anomalies_for_code("10"), ["never-answered"]);
-    assert!(anomalies_for_code("22").is_empty());
+    assert_eq!(anomalies_for_code("22"), [""; 0]);
 }

@@ -97,7 +97,7 @@ pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelineP
 
 /// Returns the operations that have a row in the table of the first counterexample.
 pub(crate) fn first_link_scope(context: &ReportContext<'_>) -> LinkScope {
-    Counterexample::first(context).map(|first| first.link_scope).unwrap_or_default()
+    Counterexample::first(context).map_or_default(|first| first.link_scope)
 }
 
 /// Returns the section for the counterexamples after the first, or `None` if there is at most one counterexample.
@@ -167,7 +167,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         let legal_order = self.legal_order();
         blocks.extend(legal_order.as_ref().map(|order| Block::Note(explanation::describe_legal_order(order))));
         let account = (timeline_position == TimelinePosition::Collapsed).then(|| self.context.account()).flatten();
-        let names = account.map(|account| ValueNames::new(self.context, &account)).unwrap_or_default();
+        let names = account.map_or_default(|account| ValueNames::new(self.context, &account));
         match (timeline_position, self.timeline(legal_order.as_ref(), &names, &[])) {
             (TimelinePosition::Section, Some(timeline)) => blocks.insert(0, timeline),
             (TimelinePosition::Collapsed, Some(timeline)) => {

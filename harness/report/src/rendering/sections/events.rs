@@ -315,7 +315,7 @@ pub(super) fn search_terms(
         None => value.as_text().map(str::to_owned).into_iter().collect::<Vec<String>>(),
     };
     let protocol = node_kind.message_protocol();
-    let message_terms = |value| protocol.map(|protocol| protocol.message_encodings(value)).unwrap_or_default();
+    let message_terms = |value| protocol.map_or_default(|protocol| protocol.message_encodings(value));
     let invocations = operations.iter().map(|operation| operation.invocation);
     let operation_terms = invocations
         .flat_map(|event| [strings_in(&event.key), strings_in(&event.value), message_terms(&event.value)].concat());

@@ -16,7 +16,7 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Option<Vec<Block>> {
     let mut table = CaptionedTable::new_text("Experiments", &["change", "result"]);
     for experiment in experiments {
         let fault = context.faults().find(|fault| Some(fault.step_id) == experiment.step);
-        let fault_name = fault.map(|fault| formatting::truncate(&fault.label)).unwrap_or_default();
+        let fault_name = fault.map_or_default(|fault| formatting::truncate(&fault.label));
         let change_text = match &experiment.change {
             Change::UsualDisks => "all disks have normal speed".to_owned(),
             Change::Without => format!("fault removed: {fault_name}"),

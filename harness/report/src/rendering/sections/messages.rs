@@ -30,7 +30,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
 
     let ends = operations.iter().map(|operation| last_event_time(operation));
     let period = operations.first()?.invocation.time..=ends.max()?;
-    let trail = FailedCheck::first(context).map(FailedCheck::trail).unwrap_or_default();
+    let trail = FailedCheck::first(context).map_or_default(FailedCheck::trail);
     let terms = search_terms(context, evidence, &operations);
     let terms = SearchTerms::new(terms.iter().filter(|term| term.len() > 1));
     let label = |message: &CausedMessage<'_>| {

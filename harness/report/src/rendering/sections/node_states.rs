@@ -40,7 +40,7 @@ pub(crate) fn states_at(context: &ReportContext<'_>, keys: &BTreeSet<String>, ti
 
 fn state_changes(replica: &Replica<'_>, times: &[Duration]) -> Vec<StateSnapshot> {
     let texts_at = |at: &Duration| {
-        let role = replica.role_at(*at).map(describe_role).unwrap_or_default();
+        let role = replica.role_at(*at).map_or_default(describe_role);
         vec![role, format_values(replica.copies_at(*at).collect())]
     };
     let mut changes: Vec<StateSnapshot> = times.iter().map(texts_at).enumerate().collect();

@@ -33,7 +33,7 @@ pub(crate) fn rules_section(context: &ReportContext<'_>) -> Option<Section> {
             formatting::truncate(&record.name),
             checker_name(record.kind).to_owned(),
             record.evaluation_count.to_string(),
-            record.sample.as_deref().map(formatting::truncate).unwrap_or_default(),
+            record.sample.as_deref().map_or_default(formatting::truncate),
             describe_result(context, record),
         ]);
     }
@@ -73,7 +73,7 @@ pub(crate) fn statements_section(check: FailedCheck<'_>) -> Option<Section> {
     let mut table = CaptionedTable::new_text(caption, &["time", "from", "to", "request and response"]);
     let delivery_note = |outcome| formatting::delivery_note(outcome, "not delivered");
     for Statement { sent_at, from, to, text, outcome, response, returned_at } in &statements {
-        let delay = returned_at.map(|time| format!(" (at {})", formatting::format_timestamp(time))).unwrap_or_default();
+        let delay = returned_at.map_or_default(|time| format!(" (at {})", formatting::format_timestamp(time)));
         let response = response.as_ref().map(|(text, outcome)| {
             format!(" → {}{delay}{}", formatting::truncate(text.trim_start_matches("→ ")), delivery_note(*outcome))
         });

@@ -33,7 +33,7 @@ pub struct Table {
 /// Formats a cell of a machine-readable table, in which an empty cell means unknown.
 #[doc(hidden)]
 pub fn format_or_empty(value: Option<impl ToString>) -> String {
-    value.map(|value| value.to_string()).unwrap_or_default()
+    value.map_or_default(|value| value.to_string())
 }
 
 impl Table {

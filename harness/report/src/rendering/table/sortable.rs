@@ -18,7 +18,7 @@ impl<T> Column<T> {
     /// Returns the cell's `data-key` attribute, which the page's script sorts by. A cell without a number gets an empty
     /// key and sorts last.
     fn sort_key_attribute(&self, row: &T) -> Option<String> {
-        self.key.map(|key| key(row).map(|key| format!("{key:.6}")).unwrap_or_default())
+        self.key.map(|key| key(row).map_or_default(|key| format!("{key:.6}")))
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn format_line<'t>(case: &Case, text: &'t str) -> Cow<'t, str> {
 fn json_message(text: &str) -> Option<String> {
     let line: Json = serde_json::from_str(text).ok()?;
     let field = |names: [&str; 2]| names.into_iter().find_map(|name| line.get(name)?.as_str());
-    let error = field(["error", "err"]).map(|error| format!(": {error}")).unwrap_or_default();
+    let error = field(["error", "err"]).map_or_default(|error| format!(": {error}"));
     Some(format!("{}{error}", field(["msg", "message"])?))
 }
 

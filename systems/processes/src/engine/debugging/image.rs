@@ -106,7 +106,7 @@ impl LinkMap {
     fn find_r_debug(&mut self, tid: Pid) -> Option<u64> {
         let (memory, auxv) = (Memory(tid), read_auxv(tid));
         let auxv_value = |key| {
-            let entry = auxv.chunks_exact(16).find(|entry| word_at(entry, 0) == key);
+            let entry = auxv.as_chunks::<16>().0.iter().find(|&entry| word_at(entry, 0) == key);
             entry.map(|entry| word_at(entry, 1))
         };
         let headers_address = auxv_value(libc::AT_PHDR)?;

@@ -46,7 +46,7 @@ impl Engine {
                 pid: process.virtual_pid,
                 parent_pid: parent.map(|parent| parent.virtual_pid),
                 thread_count: self.live_threads(id).count(),
-                command_line: self.live_threads(id).next().map(|thread| command_line(thread.tid)).unwrap_or_default(),
+                command_line: self.live_threads(id).next().map_or_default(|thread| command_line(thread.tid)),
             }
         });
         infos.collect()

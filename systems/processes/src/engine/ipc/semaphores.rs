@@ -228,10 +228,10 @@ fn read_ops(memory: Memory, sops: u64, nsops: u64) -> Result<Vec<SemOp>, Errno> 
         _ => return Err(Errno::E2BIG),
     }
     let bytes = memory.read_bytes(sops, nsops as usize * 6)?;
-    let parse_op = |sembuf: &[u8]| SemOp {
+    let parse_op = |sembuf: &[u8; 6]| SemOp {
         sem_num: usize::from(u16::from_le_bytes([sembuf[0], sembuf[1]])),
         delta: i32::from(i16::from_le_bytes([sembuf[2], sembuf[3]])),
         flags: i32::from(i16::from_le_bytes([sembuf[4], sembuf[5]])),
     };
-    Ok(bytes.chunks_exact(6).map(parse_op).collect())
+    Ok(bytes.as_chunks().0.iter().map(parse_op).collect())
 }

@@ -76,12 +76,12 @@ mod tests {
         assert_eq!((changes.len(), changes[1].0), (2, None));
         let flags = extra_arguments(&[b"/usr/bin/java", b"-XX:+UseAES"], &[b"JAVA_TOOL_OPTIONS=-XX:UseAVX=2"]);
         assert_eq!(flags, ["-XX:-UseSHA", "-XX:-UseCLMUL"]);
-        assert!(extra_arguments(&[b"/bin/sh", b"/shims/java"], &[]).is_empty());
+        assert_eq!(extra_arguments(&[b"/bin/sh", b"/shims/java"], &[]), [""; 0]);
     }
 
     #[test]
     fn an_inherited_environment_does_not_grow() {
         let entries: Vec<Vec<u8>> = environment_changes(&[]).into_iter().map(|(_, entry)| entry).collect();
-        assert!(environment_changes(&entries.iter().map(Vec::as_slice).collect::<Vec<_>>()).is_empty());
+        assert_eq!(environment_changes(&entries.iter().map(Vec::as_slice).collect::<Vec<_>>()), []);
     }
 }

@@ -128,7 +128,7 @@ fn build_response(
     }
     let question = parse_question(query).filter(|_| query_flags & OPCODE_MASK == 0);
     let result = question.as_ref().ok_or(ErrorCode::Format).and_then(find_records);
-    let mut body = question.as_ref().map(|question| question.bytes.to_vec()).unwrap_or_default();
+    let mut body = question.as_ref().map_or_default(|question| question.bytes.to_vec());
     let mut record_count = 0;
     for (record_type, data) in result.iter().flatten() {
         let data_length = u16::try_from(data.len()).ok()?;

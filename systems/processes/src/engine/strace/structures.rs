@@ -159,8 +159,8 @@ pub(super) fn argv(memory: Memory, address: u64) -> Result<String, Errno> {
 pub(super) fn poll_fds(memory: Memory, address: u64, length: u64, is_result: bool) -> Result<String, Errno> {
     let bytes = memory.read_bytes(address, 8 * length.min(MAX_EXAMINED_ELEMENTS) as usize)?;
     let (field_name, offset) = if is_result { ("revents", 6) } else { ("events", 4) };
-    let events = |entry: &[u8]| u32::from(u16::from_le_bytes([entry[offset], entry[offset + 1]]));
-    let entries: Vec<&[u8]> = bytes.chunks_exact(8).filter(|entry| !is_result || events(entry) != 0).collect();
+    let events = |entry: &[u8; 8]| u32::from(u16::from_le_bytes([entry[offset], entry[offset + 1]]));
+    let entries: Vec<_> = bytes.as_chunks().0.iter().filter(|entry| !is_result || events(entry) != 0).collect();
     list(entries.len() as u64, |index| {
         let entry = entries[index as usize];
         let fd = i32::from_le_bytes([entry[0], entry[1], entry[2], entry[3]]);

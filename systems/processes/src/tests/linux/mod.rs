@@ -61,7 +61,7 @@ fn first_difference(linux_output: &ProgramResult, engine_output: &ProgramResult)
         .zip(engine_output.0.lines())
         .filter(|(linux_line, engine_line)| linux_line != engine_line);
     let full_outputs =
-        || Some((linux_output.0.as_str(), engine_output.0.as_str())).filter(|_| linux_output != engine_output);
+        || (linux_output != engine_output).then_some((linux_output.0.as_str(), engine_output.0.as_str()));
     differing_lines
         .next()
         .or_else(full_outputs)
@@ -95,7 +95,7 @@ fn programs_behave_as_on_plain_linux() {
     let mut sources: Vec<PathBuf> =
         sources.filter(|path| path.extension().is_some_and(|extension| extension != "rs")).collect();
     sources.sort();
-    assert!(!sources.is_empty());
+    assert_ne!(sources, [] as [PathBuf; 0]);
     let mut mismatches = Vec::new();
     for batch in sources.chunks(PARALLELISM) {
         thread::scope(|scope| {

@@ -95,7 +95,7 @@ impl Request {
     }
 
     pub(super) fn to_http(&self, target: &str) -> Result<hyper::Request<Bytes>> {
-        let mut request = hyper::Request::new(self.body.as_ref().map(|body| body.0.clone()).unwrap_or_default());
+        let mut request = hyper::Request::new(self.body.as_ref().map_or_default(|body| body.0.clone()));
         *request.uri_mut() = target.parse().map_err(Error::builder)?;
         request.method_mut().clone_from(&self.method);
         request.headers_mut().clone_from(&self.headers);

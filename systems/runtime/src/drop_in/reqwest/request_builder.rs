@@ -64,7 +64,7 @@ impl RequestBuilder {
 
     /// Adds an `Authorization` header for basic authentication.
     pub fn basic_auth<U: Display, P: Display>(self, username: U, password: Option<P>) -> RequestBuilder {
-        let password = password.map(|password| password.to_string()).unwrap_or_default();
+        let password = password.map_or_default(|password| password.to_string());
         self.authorize(&format!("Basic {}", BASE64_STANDARD.encode(format!("{username}:{password}"))))
     }
 

@@ -41,7 +41,7 @@ impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
 /// `TcpStream::connect` tries each address. Other calls of a simulated socket use only the first address.
 impl ToSocketAddrs for [SocketAddr] {
     fn text(&self) -> String {
-        self.first().map(SocketAddr::text).unwrap_or_default()
+        self.first().map_or_default(SocketAddr::text)
     }
 
     fn texts(&self) -> Vec<String> {

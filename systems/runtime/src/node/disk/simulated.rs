@@ -195,7 +195,7 @@ impl DiskState {
             latency = self.sync_latency + self.fault.sync_delay;
         }
 
-        let file_version = file.map(|file| file.lock().version()).unwrap_or_default();
+        let file_version = file.map_or_default(|file| file.lock().version());
         PendingSync { latency, file_version, tree_version: self.tree.version() }
     }
 
@@ -263,7 +263,7 @@ impl StorageBackend for SimulatedDisk {
     }
 
     fn read(&self, name: &str) -> Result<Vec<u8>, DiskError> {
-        Ok(self.lock_state().tree.file(name).map(|file| file.lock().bytes.clone()).unwrap_or_default())
+        Ok(self.lock_state().tree.file(name).map_or_default(|file| file.lock().bytes.clone()))
     }
 
     fn truncate(&self, name: &str, length_bytes: usize) -> Result<(), DiskError> {

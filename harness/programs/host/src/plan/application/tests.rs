@@ -99,7 +99,7 @@ fn repeated_resets_meet_as_many_requests_at_a_low_rate() {
             (0..).map(|seed| SeedScenario::choose_for_workloads(seed, &config, &system, &config.all_nodes(), 1));
         let SeedScenario { timeline, .. } =
             seeds.find(|seed| matches!(seed.scenario, FaultScenario::RepeatedResets(_))).unwrap();
-        assert!(!timeline.steps.is_empty());
+        assert_ne!(timeline.steps, []);
         assert!(
             timeline.steps.iter().all(|step| step.lasts_ms * u64::from(rate) == requests_per_1000_windows),
             "{rate}"

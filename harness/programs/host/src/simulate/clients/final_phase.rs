@@ -180,9 +180,9 @@ impl RecoveryPhase<'_> {
                     progress = (backlog.done(), if progress.0 == 0 { load_end } else { round_start });
                 }
                 let deadline = self.late_work_deadline(&backlog, progress.1, self.watch.wakeups() - first_wakeups);
-                Some(self.next_round(deadline.max(settled_at))).filter(|_| round_start < deadline.max(settled_at))
+                (round_start < deadline.max(settled_at)).then(|| self.next_round(deadline.max(settled_at)))
             } else {
-                Some(settled_at).filter(|_| round_start < settled_at)
+                (round_start < settled_at).then_some(settled_at)
             };
             let Some(next_round) = next_round else { return };
             sleep(next_round.saturating_sub(now())).await;

@@ -32,7 +32,7 @@ pub fn observe_calls(cluster: &ProgramCluster) -> Vec<ObservedCall> {
         return calls.clone();
     }
     let observation = light_load_case(cluster).and_then(|case| run_and_observe(&case).ok());
-    let calls = observation.map(|(.., calls)| calls).unwrap_or_default();
+    let calls = observation.map_or_default(|(.., calls)| calls);
     cache.push((cluster.clone(), calls.clone()));
     calls
 }

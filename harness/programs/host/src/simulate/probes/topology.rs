@@ -46,7 +46,7 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     }
     let observation = light_load_case(cluster).and_then(|case| run_and_observe(&case).ok());
     let (measured_cluster, recording, calls) =
-        observation.map(|(case, recording, calls)| (case.plan.cluster, recording, calls)).unwrap_or_default();
+        observation.map_or_default(|(case, recording, calls)| (case.plan.cluster, recording, calls));
     let mut observed_cluster = measured_cluster.unwrap_or_else(|| cluster.clone());
     let mut links = find_links(&observed_cluster, &recording.record);
     let is_replicated = |link: &ServiceLink| link.caller == link.callee;

@@ -253,8 +253,7 @@ impl Programs {
     fn write_request(&self, client_index: usize, node: &str, port: u16, op: &Op) {
         let state = &mut *self.0.borrow_mut();
         let address = state.nodes.iter().find(|candidate| candidate.name == node).map(|candidate| candidate.address);
-        let address =
-            address.map(|address| state.engine.real_addresses(&format!("{address}:{port}"))).unwrap_or_default();
+        let address = address.map_or_default(|address| state.engine.real_addresses(&format!("{address}:{port}")));
         let node_id = state.nodes[client_index].id;
         state.engine.write_input(node_id, line_protocol::format_request(node, &address, op).as_bytes());
     }

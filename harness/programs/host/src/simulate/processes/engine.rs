@@ -211,7 +211,7 @@ impl Programs {
             readings: Vec::new(),
             search_paths,
             exit_statuses: BTreeMap::new(),
-            copied_files: config.map(CopiedFiles::new).unwrap_or_default(),
+            copied_files: config.map_or_default(CopiedFiles::new),
             error: None,
             pace_monitor: SlowdownMonitor::new(),
             recovery_watch: super::RecoveryWatch::new(case),

@@ -216,7 +216,7 @@ impl LogFile {
         if output.is_empty() {
             format!("The program {state} and printed nothing.")
         } else {
-            let location = self.error_location.as_ref().map(|frame| format!(" ({frame})")).unwrap_or_default();
+            let location = self.error_location.as_ref().map_or_default(|frame| format!(" ({frame})"));
             format!("The program {state}. Its last output was: \"{output}\"{location}.")
         }
     }

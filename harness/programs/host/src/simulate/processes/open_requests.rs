@@ -72,7 +72,7 @@ impl Programs {
         let is_enabled = connection.is_some() && state.recovery_watch.0.borrow().hold_from.is_some();
         ConnectionWatch {
             watch: is_enabled.then(|| state.recovery_watch.clone()),
-            node: connection.map(|connection| state.nodes[connection.node_index].name.clone()).unwrap_or_default(),
+            node: connection.map_or_default(|connection| state.nodes[connection.node_index].name.clone()),
             request: RefCell::default(),
             responded: Notify::new(),
         }

@@ -292,10 +292,10 @@ impl Source {
 
     /// Returns a clause with the query and its result.
     pub(super) fn describe_result(&self, reply: &Reply, rows: &Rows) -> String {
-        let node = reply.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+        let node = reply.node.as_ref().map_or_default(|node| format!(" on {node}"));
         let result = if reply.status.is_success() { reply.excerpt() } else { reply.describe_status() };
         let selector = self.selector.as_ref().filter(|_| rows.presence == Presence::Unselected);
-        let miss = selector.map(|(text, _)| format!(", in which {} selects nothing", code(text))).unwrap_or_default();
+        let miss = selector.map_or_default(|(text, _)| format!(", in which {} selects nothing", code(text)));
         format!("{}{node} returned {}{miss}", code(&reply.query), code(&result))
     }
 }

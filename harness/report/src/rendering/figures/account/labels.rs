@@ -16,7 +16,7 @@ const MAX_VALUES_IN_LABEL: usize = 2;
 /// Returns a label such as `#4 write A`. It omits the key and compound values, which the summary describes.
 pub(super) fn request(names: &ValueNames, operation: &Operation<'_>) -> String {
     let name = written_value(operation).map(|value| name_of(names, &value)).filter(|name| !name.contains(' '));
-    let value = name.map(|name| format!(" {name}")).unwrap_or_default();
+    let value = name.map_or_default(|name| format!(" {name}"));
     format!("#{} {}{value}", operation.index(), truncate_to(operation.f(), MAX_KIND_CHARS))
 }
 

@@ -191,6 +191,7 @@ impl UdpSocket {
     }
 
     /// Waits for a datagram, and returns its length and its sender.
+    #[expect(clippy::mut_mut, reason = "`BufMut` advances the inner slice")]
     pub async fn recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
         let socket = simulated_or_return!(self.recv_from(buffer).await);
         socket.when_readable(|| socket.try_recv_buf_from(&mut &mut *buffer)).await

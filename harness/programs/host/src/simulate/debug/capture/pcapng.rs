@@ -101,7 +101,7 @@ impl PcapngWriter {
         let timestamp = u64::try_from(self.last_written_time.as_micros()).unwrap_or(u64::MAX).to_le_bytes();
         let (low_half, high_half) = timestamp.split_at(4);
         let (interface, length) = ([0; 4], length_field(packet.len()));
-        let options = comment.map(|comment| single_option(COMMENT_OPTION, comment.as_bytes())).unwrap_or_default();
+        let options = comment.map_or_default(|comment| single_option(COMMENT_OPTION, comment.as_bytes()));
         let body: [&[u8]; 8] = [&interface, high_half, low_half, &length, &length, &packet, padding(&packet), &options];
         self.write_block(PACKET_BLOCK, &body);
     }

@@ -69,7 +69,7 @@ impl ProgramFaults {
 
     /// Returns the calls of the main phase, which only a probe counts.
     pub(super) fn take_counted_calls(&mut self, plan: &Plan) -> Vec<ObservedCall> {
-        self.calls.counts.take().map(|counts| counts.into_calls(plan)).unwrap_or_default()
+        self.calls.counts.take().map_or_default(|counts| counts.into_calls(plan))
     }
 
     /// Replaces the placeholder `{here}` with the project directory.

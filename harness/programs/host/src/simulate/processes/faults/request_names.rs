@@ -57,7 +57,7 @@ impl Request {
             "WITH" | "CALL" | "COPY" | "DO" | "NOTIFY" | "TRUNCATE" => (None, CallKind::Write),
             _ => (None, CallKind::Read),
         };
-        let table = table.map(|table| format!(" {}", table.replace(['"', '`'], ""))).unwrap_or_default();
+        let table = table.map_or_default(|table| format!(" {}", table.replace(['"', '`'], "")));
         Request::new(&format!("{verb}{table}"), kind)
     }
 

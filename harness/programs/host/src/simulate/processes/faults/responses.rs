@@ -99,7 +99,7 @@ impl ResponseReader {
             _ => (0, 0),
         };
         // Push messages and attributes do not respond to a request.
-        let response_count = usize::from(![b'>', b'|'].contains(&marker));
+        let response_count = usize::from(!b">|".contains(&marker));
         match self.pending_count.checked_sub(response_count).filter(|_| u32::try_from(nested_count).is_ok()) {
             Some(pending_count) => self.pending_count = pending_count.saturating_add(nested_count),
             None => self.has_given_up = true,
