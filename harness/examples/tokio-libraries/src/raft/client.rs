@@ -1,5 +1,6 @@
 //! The protocol between netsplit's clients and the store.
 
+use std::fmt;
 use std::sync::Arc;
 
 use netsplit_testing::prelude::*;
@@ -14,6 +15,12 @@ pub const WORKLOAD: Workload = read_write(|net, timeout| Box::new(StoreClient(Rp
 pub struct Command {
     pub key: String,
     pub number: Option<i64>,
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{self:?}")
+    }
 }
 
 #[derive(Serialize, Deserialize)]

@@ -6,20 +6,21 @@ mod network;
 mod registers;
 
 use std::collections::BTreeSet;
-use std::io::Cursor;
 use std::sync::Arc;
 
 use netsplit_testing::prelude::*;
-use openraft::{Config, EmptyNode, SnapshotPolicy};
+use openraft::async_runtime::WatchReceiver;
+use openraft::impls::leader_id_std::LeaderId;
+use openraft::{Config, EmptyNode, ReadPolicy, SnapshotPolicy};
 
 pub use client::{Command, PORT, Reply, WORKLOAD};
 use log::Log;
 use network::Network;
 use registers::Registers;
 
-openraft::declare_raft_types!(pub Types: D = Command, R = (), Node = EmptyNode);
+openraft::declare_raft_types!(pub Types: D = Command, R = (), Node = EmptyNode, LeaderId = LeaderId<u64, u64>);
 
-type Raft = openraft::Raft<Types>;
+type Raft = openraft::Raft<Types, Registers>;
 
 pub const STORE: System = System {
     offers: &[REGISTERS],
@@ -72,7 +73,7 @@ async fn serve(node: Node, reads: Reads) -> Result<(), NodeError> {
 }
 
 async fn execute(command: Command, raft: Raft, registers: Registers, reads: Reads) -> Reply {
-    let metrics = raft.server_metrics().borrow().clone();
+    let metrics = raft.server_metrics().borrow_watched().clone();
     if !metrics.state.is_leader() {
         return Reply::NotLeader(metrics.current_leader.map(host_name));
     }
@@ -84,7 +85,7 @@ async fn execute(command: Command, raft: Raft, registers: Registers, reads: Read
         };
     }
 
-    if reads == Reads::Confirmed && raft.ensure_linearizable().await.is_err() {
+    if reads == Reads::Confirmed && raft.ensure_linearizable(ReadPolicy::ReadIndex).await.is_err() {
         return Reply::NotLeader(None);
     }
     Reply::Value(registers.get(&command.key))
@@ -94,7 +95,7 @@ async fn execute(command: Command, raft: Raft, registers: Registers, reads: Read
 async fn report_leadership(node: Node, raft: Raft) {
     let mut changes = raft.server_metrics();
     while changes.changed().await.is_ok() {
-        let metrics = changes.borrow();
+        let metrics = changes.borrow_watched();
         if metrics.state.is_leader() {
             node.board.record_leader(&node.id, metrics.vote.leader_id.term);
         } else {

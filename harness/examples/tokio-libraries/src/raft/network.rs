@@ -1,30 +1,29 @@
 //! openraft's messages on the simulated network.
 
-use std::error::Error;
 use std::sync::Arc;
 
 use netsplit_testing::prelude::{Node, NodeError};
 use netsplit_testing::runtime::net::peers::{self, Peers};
-use openraft::error::{InstallSnapshotError, NetworkError, RPCError, RaftError, RemoteError, Unreachable};
-use openraft::network::RPCOption;
+use openraft::errors::{NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{RPCOption, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse, VoteRequest,
-    VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, StreamAppendError, VoteRequest, VoteResponse,
 };
-use openraft::{EmptyNode, RaftNetwork, RaftNetworkFactory};
+use openraft::type_config::alias::{SnapshotOf, VoteOf};
+use openraft::{EmptyNode, RaftNetworkFactory};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Raft, Types, host_name, raft_id};
+use super::registers::no_snapshots;
+use super::{Raft, Types, host_name};
 
-type CallResult<T, E = RaftError<u64>> = Result<T, RPCError<u64, EmptyNode, E>>;
+type CallResult<T> = Result<T, RPCError<Types>>;
 
 #[derive(Serialize, Deserialize)]
 enum Request {
     Append(AppendEntriesRequest<Types>),
-    Vote(VoteRequest<u64>),
-    Snapshot(InstallSnapshotRequest<Types>),
+    Vote(VoteRequest<Types>),
 }
 
 pub async fn serve(node: &Node, raft: Raft) -> Result<(), NodeError> {
@@ -33,9 +32,11 @@ pub async fn serve(node: &Node, raft: Raft) -> Result<(), NodeError> {
 
 async fn handle(request: Request, raft: Raft) -> Value {
     match request {
-        Request::Append(request) => json!(raft.append_entries(request).await),
+        // `AppendError` does not implement `Serialize`.
+        Request::Append(request) => {
+            json!(raft.append_entries(request).await.map(|result| result.map_err(StreamAppendError::from)))
+        }
         Request::Vote(request) => json!(raft.vote(request).await),
-        Request::Snapshot(request) => json!(raft.install_snapshot(request).await),
     }
 }
 
@@ -61,38 +62,40 @@ pub struct Peer {
 }
 
 impl Peer {
-    async fn call<T, E>(&self, request: Request, option: RPCOption) -> CallResult<T, E>
-    where
-        T: DeserializeOwned,
-        E: DeserializeOwned + Error,
-    {
+    async fn call<T: DeserializeOwned>(&self, request: Request, option: RPCOption) -> CallResult<T> {
         // The link must time out before openraft cancels the call, because only then does it reconnect.
         let reply = self.peers.request(&self.host, request, option.soft_ttl()).await;
         let reply = reply.map_err(|error| Unreachable::new(&error))?;
 
-        let result: Result<T, E> = serde_json::from_value(reply).map_err(|error| NetworkError::new(&error))?;
-        result.map_err(|error| RemoteError::new(raft_id(&self.host), error).into())
+        let result: Result<T, RaftError<Types>> =
+            serde_json::from_value(reply).map_err(|error| NetworkError::new(&error))?;
+        result.map_err(|error| Unreachable::new(&error).into())
     }
 }
 
-impl RaftNetwork<Types> for Peer {
+impl RaftNetworkV2<Types> for Peer {
+    type SnapshotData = ();
+
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> CallResult<AppendEntriesResponse<u64>> {
-        self.call(Request::Append(request), option).await
+    ) -> CallResult<AppendResult<Types>> {
+        let result: Result<_, StreamAppendError<Types>> = self.call(Request::Append(request), option).await?;
+        Ok(result.map_err(Into::into))
     }
 
-    async fn vote(&mut self, request: VoteRequest<u64>, option: RPCOption) -> CallResult<VoteResponse<u64>> {
+    async fn vote(&mut self, request: VoteRequest<Types>, option: RPCOption) -> CallResult<VoteResponse<Types>> {
         self.call(Request::Vote(request), option).await
     }
 
-    async fn install_snapshot(
+    async fn full_snapshot(
         &mut self,
-        request: InstallSnapshotRequest<Types>,
-        option: RPCOption,
-    ) -> CallResult<InstallSnapshotResponse<u64>, RaftError<u64, InstallSnapshotError>> {
-        self.call(Request::Snapshot(request), option).await
+        _: VoteOf<Types>,
+        _: SnapshotOf<Types, ()>,
+        _: impl Future<Output = ReplicationClosed> + Send + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        Err(Unreachable::new(&no_snapshots()).into())
     }
 }

@@ -1,25 +1,23 @@
 //! The state machine, which openraft rebuilds from the log after a crash. The store's config turns snapshots off.
 
 use std::collections::HashMap;
-use std::io::Cursor;
+use std::io;
 use std::sync::{Arc, Mutex};
 
+use futures_util::{Stream, TryStreamExt};
 use netsplit_testing::prelude::Node;
-use openraft::storage::RaftStateMachine;
-use openraft::{
-    AnyError, EmptyNode, Entry, EntryPayload, LogId, RaftSnapshotBuilder, Snapshot, SnapshotMeta, StorageError,
-    StorageIOError, StoredMembership,
-};
+use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
+use openraft::type_config::alias::{EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf};
+use openraft::{EntryPayload, StoredMembership};
 
-use super::log::StorageResult;
 use super::{Command, Types};
 
 #[derive(Clone)]
 pub struct Registers {
     node: Node,
     numbers: Arc<Mutex<HashMap<String, Option<i64>>>>,
-    applied: Option<LogId<u64>>,
-    membership: StoredMembership<u64, EmptyNode>,
+    applied: Option<LogIdOf<Types>>,
+    membership: StoredMembershipOf<Types>,
 }
 
 impl Registers {
@@ -36,7 +34,7 @@ impl Registers {
         self.numbers.lock().expect("the mutex is not poisoned").get(key).copied().flatten()
     }
 
-    fn apply_entry(&mut self, entry: Entry<Types>) {
+    fn apply_entry(&mut self, entry: EntryOf<Types>) {
         self.applied = Some(entry.log_id);
 
         match entry.payload {
@@ -51,43 +49,47 @@ impl Registers {
 }
 
 impl RaftStateMachine<Types> for Registers {
+    type SnapshotData = ();
     type SnapshotBuilder = Registers;
 
-    async fn applied_state(&mut self) -> StorageResult<(Option<LogId<u64>>, StoredMembership<u64, EmptyNode>)> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogIdOf<Types>>, StoredMembershipOf<Types>)> {
         Ok((self.applied, self.membership.clone()))
     }
 
-    async fn apply<I: IntoIterator<Item = Entry<Types>> + Send>(&mut self, entries: I) -> StorageResult<Vec<()>> {
-        Ok(entries.into_iter().map(|entry| self.apply_entry(entry)).collect())
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
+    where
+        S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + Send,
+    {
+        while let Some((entry, responder)) = entries.try_next().await? {
+            self.apply_entry(entry);
+            if let Some(responder) = responder {
+                responder.send(());
+            }
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Registers {
         self.clone()
     }
 
-    async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot<Types>>> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<Types, ()>>> {
         Ok(None)
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> StorageResult<Box<Cursor<Vec<u8>>>> {
-        Err(no_snapshots())
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        _: &SnapshotMeta<u64, EmptyNode>,
-        _: Box<Cursor<Vec<u8>>>,
-    ) -> StorageResult<()> {
+    async fn install_snapshot(&mut self, _: &SnapshotMetaOf<Types>, (): ()) -> io::Result<()> {
         Err(no_snapshots())
     }
 }
 
 impl RaftSnapshotBuilder<Types> for Registers {
-    async fn build_snapshot(&mut self) -> StorageResult<Snapshot<Types>> {
+    type SnapshotData = ();
+
+    async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<Types, ()>> {
         Err(no_snapshots())
     }
 }
 
-fn no_snapshots() -> StorageError<u64> {
-    StorageIOError::write_snapshot(None, AnyError::error("this store keeps its whole log")).into()
+pub fn no_snapshots() -> io::Error {
+    io::Error::other("this store keeps its whole log")
 }
