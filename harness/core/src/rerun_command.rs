@@ -50,7 +50,8 @@ impl Launcher {
             format!("cargo run{release_flag}")
         };
         match parent_dirs.as_slice() {
-            ["deps", ..] => Launcher::Test(test_name),
+            // Cargo 1.100 replaced `deps` with `build/PACKAGE/HASH/out`.
+            ["deps", ..] | ["out", _, _, "build", ..] => Launcher::Test(test_name),
             ["examples", profile, ..] => {
                 let features = features_flag(&read_cargo_manifest(), &name).unwrap_or_default();
                 Launcher::Program(format!("{}{features} --example {name} --", cargo_command(profile)))
@@ -175,7 +176,8 @@ mod tests {
         assert_eq!(command_for("/a/target/debug/examples/netsplit"), example_command);
         assert_eq!(command_for("/a/target/release/chaos"), "cargo run --release --bin chaos -- run mine --seed 7");
         assert_eq!(command_for("/a/target/debug/deps/chaos-1f"), "NETSPLIT_SEED=7 cargo test is_linearizable");
-        let test_launcher = Launcher::from_executable(Path::new("/a/target/debug/deps/chaos-1f"), String::new());
+        let test_path = Path::new("/a/target/debug/build/chaos/1f/out/chaos-1f");
+        let test_launcher = Launcher::from_executable(test_path, String::new());
         assert_eq!(test_launcher.replay_command(Path::new("c.json")), "NETSPLIT_REPLAY=c.json cargo test");
     }
 
