@@ -62,12 +62,13 @@ impl HttpRequest {
         {
             defaults.push(("content-length", "0".to_owned()));
         }
+        // `http` accepts a value that is not ASCII only as bytes.
         let mut builder = http::Request::builder().method(&self.method).uri(&self.path);
         for &name in sender.header_order().iter().filter(|name| !is_configured(name)) {
             if name == CONFIGURED_HEADERS {
-                builder = headers.iter().fold(builder, |builder, (name, value)| builder.header(name, value));
+                builder = headers.iter().fold(builder, |builder, (name, value)| builder.header(name, value.as_bytes()));
             } else if let Some((_, value)) = defaults.iter().find(|(default_name, _)| *default_name == name) {
-                builder = builder.header(name, value);
+                builder = builder.header(name, value.as_bytes());
             }
         }
         builder.body(Full::new(self.body.clone().into()))

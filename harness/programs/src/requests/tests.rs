@@ -62,7 +62,8 @@ proptest! {
         for body in ["json = ['{v}', '\"{v}']", r#"json = '[{v}, "\"{v}"]'"#, r#"body = '[{v}, "\"{v}"]'"#] {
             let request = http_request(&format!("post = '/'\nheaders.x = '{{v}}'\n{body}"), &*text);
             prop_assert_eq!(serde_json::from_str::<Json>(&request.body).unwrap(), json!([text, format!("\"{text}")]));
-            prop_assert!(axum::http::HeaderValue::try_from(&request.headers[0].1).is_ok());
+            let message = request.to_message(Sender::Action, "api", None).unwrap();
+            prop_assert_eq!(message.headers()["x"].as_bytes(), request.headers[0].1.as_bytes());
         }
     }
 }

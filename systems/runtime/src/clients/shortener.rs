@@ -278,7 +278,7 @@ impl<'c> LinkClient<'c> {
     ) -> Result<Response<Bytes>, CallError> {
         let mut request = Request::builder().method(method).uri(path).header(HOST, node.as_ref());
         for (name, value) in headers {
-            request = request.header(name, value);
+            request = request.header(name, value.into_bytes());
         }
         let mut body = Bytes::new();
         if !form.is_empty() {
