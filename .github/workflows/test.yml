@@ -69,5 +69,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: cargo fmt --all --check
       - run: .ci/lint-scripts
