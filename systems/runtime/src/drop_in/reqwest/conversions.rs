@@ -23,7 +23,8 @@ pub trait IntoHeaderValue<Marker> {
 
 impl<T: AsRef<str>> IntoHeaderValue<String> for T {
     fn into_header_value(self) -> Result<HeaderValue> {
-        HeaderValue::from_str(self.as_ref()).map_err(Error::builder)
+        // Released programs may pass text that is not ASCII, which `http` accepts only as bytes.
+        HeaderValue::from_bytes(self.as_ref().as_bytes()).map_err(Error::builder)
     }
 }
 
@@ -40,4 +41,15 @@ impl_into_header_value!(HeaderValue, &HeaderValue, &[u8], Vec<u8>, i16, u16, i32
 
 fn convert(value: impl TryInto<HeaderValue, Error: Into<hyper::http::Error>>) -> Result<HeaderValue> {
     value.try_into().map_err(|error| Error::builder(error.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_value_may_contain_any_letter_but_no_line_break() {
+        assert_eq!("Zoë".into_header_value().unwrap().as_bytes(), "Zoë".as_bytes());
+        assert!("a\nb".into_header_value().is_err());
+    }
 }
