@@ -1,7 +1,6 @@
 //! Decodes responses so that distinct values stay distinct.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use serde_json::value::RawValue;
 use serde_json::{Number, Value as Json};
@@ -11,13 +10,7 @@ const MIN_ROUNDED_DIGITS: usize = 16;
 
 /// Returns the bytes as text, or as `\x` and hexadecimal digits if they are not UTF-8.
 pub(crate) fn decode_bytes(bytes: &[u8]) -> String {
-    if let Ok(text) = str::from_utf8(bytes) {
-        return text.to_owned();
-    }
-    bytes.iter().fold(String::from("\\x"), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("writing to a string succeeds");
-        text
-    })
+    str::from_utf8(bytes).map_or_else(|_| format!("\\x{}", hex::encode(bytes)), str::to_owned)
 }
 
 /// Parses JSON. A number that neither an integer nor a float can hold becomes a string with its digits.

@@ -208,14 +208,13 @@ fn decode_value(bytes: &[u8], type_oid: u32) -> Json {
     let text = String::from_utf8_lossy(bytes);
     let decoded_value = match type_oid {
         BOOL_OID => Some(Json::Bool(text.starts_with('t'))),
-        BYTEA_OID => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| decode_bytes(&bytes).into()),
+        BYTEA_OID => text
+            .strip_prefix("\\x")
+            .and_then(|digits| hex::decode(digits).ok())
+            .map(|bytes| decode_bytes(&bytes).into()),
         _ => None,
     };
     decoded_value.unwrap_or_else(|| text.into())
-}
-
-fn decode_hex(hex: &str) -> Option<Vec<u8>> {
-    hex.as_bytes().chunks(2).map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect()
 }
 
 /// Returns the row count in a command tag such as `UPDATE 1` or `INSERT 0 1`.

@@ -1,7 +1,6 @@
 //! Starts gdb, and exchanges the packets of its remote protocol over a Unix socket.
 
 use std::ffi::OsString;
-use std::fmt::Write as _;
 use std::fs::Permissions;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::fs::PermissionsExt;
@@ -108,7 +107,7 @@ impl Connection {
 
     /// Prints a line on gdb's console. This is allowed only while gdb waits for a stop or for a `monitor` command.
     pub(super) fn print_line(&mut self, line: &str) {
-        self.send(format!("O{}0a", to_hex(line.as_bytes())).as_bytes());
+        self.send(format!("O{}0a", hex::encode(line)).as_bytes());
     }
 
     /// Returns whether the user has pressed Ctrl-C, without waiting.
@@ -159,17 +158,6 @@ fn encode_packet(payload: &[u8]) -> Vec<u8> {
     let checksum = packet[1..].iter().fold(0_u8, |sum, &byte| sum.wrapping_add(byte));
     packet.extend(format!("#{checksum:02x}").bytes());
     packet
-}
-
-pub(super) fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("writing to memory does not fail");
-        text
-    })
-}
-
-pub(super) fn from_hex(text: &str) -> Option<Vec<u8>> {
-    (0..text.len()).step_by(2).map(|index| u8::from_str_radix(text.get(index..index + 2)?, 16).ok()).collect()
 }
 
 /// Parses exactly `N` hexadecimal numbers that are separated by commas.

@@ -10,7 +10,6 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
-use super::connection::to_hex;
 use super::{Stop, Target, watchpoints};
 use crate::Error;
 use crate::engine::arch::BREAKPOINT_INSTRUCTION;
@@ -139,7 +138,7 @@ impl Engine {
             Ok(memory) => target.memory = memory,
             Err(_) => target.connection.close(),
         }
-        let reason = format!("exec:{};", to_hex(image::executable_path(tid).as_os_str().as_bytes()));
+        let reason = format!("exec:{};", hex::encode(image::executable_path(tid).as_os_str().as_bytes()));
         let stop = Stop { reason, ..Stop::new(self.tasks[target.process].virtual_pid, libc::SIGTRAP) };
         Trap { stop: Some(stop), is_shared: true }
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::fs;
 
-use super::connection::{MAX_PACKET_BYTES, from_hex, parse_numbers, to_hex};
+use super::connection::{MAX_PACKET_BYTES, parse_numbers};
 use super::watchpoints::{self, Watchpoint};
 use super::{Stop, Target};
 use crate::engine::debugging::image::{self, LinkMap};
@@ -69,7 +69,7 @@ impl Engine {
             "T" => self.debugged_thread(target, parse_thread_id(arguments)?).map(|_| OK)?,
             "g" => {
                 let registers = self.visible_registers(self.debugged_thread(target, target.selected_thread)?).ok()?;
-                return Some(to_hex(&registers.to_gdb_order()));
+                return Some(hex::encode(registers.to_gdb_order()));
             }
             "P" if !stop.allows_register_writes || target.selected_thread != stop.thread => {
                 "E.netsplit can change registers and call functions only in a thread that hit a breakpoint"
@@ -78,12 +78,12 @@ impl Engine {
             "m" => {
                 let [address, length] = parse_numbers(arguments)?;
                 let bytes = target.memory.read(address, (length as usize).min(MAX_PACKET_BYTES / 2));
-                return (!bytes.is_empty()).then(|| to_hex(&bytes));
+                return (!bytes.is_empty()).then(|| hex::encode(&bytes));
             }
             "M" => {
                 let (range, data) = arguments.split_once(':')?;
                 let [address, _] = parse_numbers(range)?;
-                target.memory.write(address, &from_hex(data)?).ok().map(|()| OK)?
+                target.memory.write(address, &hex::decode(data).ok()?).ok().map(|()| OK)?
             }
             "Z" | "z" => self.change_breakpoint(target, name == "Z", parse_numbers(arguments)?)?,
             "qSymbol" => return target.look_up_symbols(arguments),
@@ -92,7 +92,7 @@ impl Engine {
                 return Some(format!("{address:x}"));
             }
             "qRcmd" => {
-                let is_time = from_hex(arguments.get(1..)?)? == b"time";
+                let is_time = hex::decode(arguments.get(1..)?).ok()? == b"time";
                 let line = if is_time { self.time_text() } else { "`monitor time` prints the simulated time.".into() };
                 target.connection.print_line(&line);
                 OK
@@ -112,7 +112,7 @@ impl Engine {
         let (number, value) = arguments.split_once('=')?;
         let tid = self.debugged_thread(target, target.selected_thread)?.tid;
         let mut registers = RegisterFile::read(tid).ok()?;
-        registers.set_gdb_register(usize::from_str_radix(number, 16).ok()?, &from_hex(value)?)?;
+        registers.set_gdb_register(usize::from_str_radix(number, 16).ok()?, &hex::decode(value).ok()?)?;
         registers.write(tid).ok()
     }
 
@@ -212,7 +212,7 @@ impl Target {
     fn look_up_symbols(&mut self, arguments: &str) -> Option<String> {
         let (value, name) = arguments.get(1..)?.split_once(':')?;
         if name.is_empty() && self.tls_descriptor_address.is_none() {
-            return Some(format!("qSymbol:{}", to_hex(TLS_DESCRIPTOR_SYMBOL)));
+            return Some(format!("qSymbol:{}", hex::encode(TLS_DESCRIPTOR_SYMBOL)));
         }
         self.tls_descriptor_address = self.tls_descriptor_address.or(u64::from_str_radix(value, 16).ok());
         Some(OK.to_owned())
