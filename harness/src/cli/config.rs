@@ -19,7 +19,6 @@ use netsplit_core::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, 
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::selection::Selection;
-use netsplit_core::text::format_count;
 use netsplit_input::untrusted;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
@@ -186,16 +185,6 @@ pub(super) fn first_system_config(registry: &Registry) -> Result<Config> {
     Config::for_first_system(registry).ok_or_else(|| CliError::usage("no system is registered"))
 }
 
-/// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,
-/// but shrinking counts the phases separately.
-fn describe_action_phases(plan: &Plan) -> Option<String> {
-    let size = netsplit_core::shrink::Size::from_plan(plan);
-    (plan.runs_actions() && size.setup > 0).then(|| {
-        let (setup, main_phase) = (format_count(size.setup, "setup operation"), size.operations);
-        format!("the plan has {setup}, {main_phase} in the main phase, and then each action once per replica")
-    })
-}
-
 impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource> {
@@ -255,20 +244,8 @@ impl PlanSource {
             && default_mix::example_nodes(&self.registry, self.system.name, 0).is_some()
     }
 
-    fn config_for_seed(&self, seed: u64) -> Config {
+    pub(super) fn config_for_seed(&self, seed: u64) -> Config {
         default_mix::choose_config(&self.registry, self.system, seed, &self.given, &self.config)
-    }
-
-    /// Describes the client load of `case`, with one string per line. Omits the number of clients and the rate if they
-    /// are the same for every seed.
-    pub(super) fn describe_load(&self, case: &Case) -> Vec<String> {
-        let node_kind = case.node_kind();
-        let Some(server) = node_kind.server() else { return Vec::new() };
-        let Config { clients, rate, .. } = self.config_for_seed(case.seed);
-        let load_summary =
-            format!("{}, {} per second", format_count(clients, "client"), format_count(rate as usize, "operation"));
-        let keys = server.key_distribution(case.workload, case.seed).map(|keys| keys.to_string());
-        std::iter::once(load_summary).chain(keys).chain(describe_action_phases(case)).collect()
     }
 
     /// Generates the test case for `seed`.
@@ -296,10 +273,10 @@ impl PlanSource {
 
     /// Returns the seeds that run the same workload under the same main fault as `case`, at other random times.
     pub(super) fn replacement_seeds(&self, case: &Case) -> impl Iterator<Item = u64> + use<'_> {
+        // A varied mix has too many combinations of background faults for all of them to recur.
+        let fault_count = if case.settings().varies_default_mix { 1 } else { usize::MAX };
         let scenario = move |seed| {
             let Config { workload, nemesis, .. } = self.config_for_seed(seed);
-            // A Rust system has too many combinations of background faults for all of them to recur.
-            let fault_count = if self.registry.cluster().is_some() { usize::MAX } else { 1 };
             (workload, nemesis.split(',').take(fault_count).map(str::to_owned).collect::<Vec<_>>())
         };
         let own_scenario = scenario(case.seed);

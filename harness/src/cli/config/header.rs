@@ -64,7 +64,7 @@ impl PlanSource {
         let is_example = default_mix::example_duration(&self.registry, self.system.name, case.seed).is_some();
         let has_default_faults = self.given.nemesis.is_none();
         let has_varied_duration = is_example && has_default_faults && self.given.time_limit.is_none();
-        let has_varied_load = has_default_faults && case.cluster.is_none();
+        let has_varied_load = has_default_faults && case.settings().varies_default_mix;
         let usual = Config::default();
 
         let choices = [

@@ -4,6 +4,9 @@ use netsplit_core::deployment::Server;
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{Config, Plan};
+use netsplit_core::shrink::Size;
+use netsplit_core::text::format_count;
 use netsplit_diagnosis::activity::Activity;
 use netsplit_diagnosis::checks::describe;
 use netsplit_diagnosis::checks::goals::Goals;
@@ -38,7 +41,7 @@ impl ProgramNotes {
 
         let activity = Activity::from_run(case, recording);
 
-        let mut details = source.describe_load(case);
+        let mut details = describe_load(case, source);
         details.extend(describe_seed_settings(case));
         details.extend(activity.lines());
         details.extend(server_errors::describe_tolerated(case, recording, &operations));
@@ -56,6 +59,28 @@ impl ProgramNotes {
             crash_lines: crashes::summarize(trial),
         }
     }
+}
+
+/// Describes the load of a server's clients, with one string per line.
+fn describe_load(case: &Case, source: &PlanSource) -> Vec<String> {
+    let node_kind = case.node_kind();
+    let Some(server) = node_kind.server() else { return Vec::new() };
+
+    let Config { clients, rate, .. } = source.config_for_seed(case.seed);
+    let load_summary =
+        format!("{}, {} per second", format_count(clients, "client"), format_count(rate as usize, "operation"));
+    let keys = server.key_distribution(case.workload, case.seed).map(|keys| keys.to_string());
+    std::iter::once(load_summary).chain(keys).chain(describe_action_phases(case)).collect()
+}
+
+/// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,
+/// but shrinking counts the phases separately.
+fn describe_action_phases(plan: &Plan) -> Option<String> {
+    let size = Size::from_plan(plan);
+    (plan.runs_actions() && size.setup > 0).then(|| {
+        let (setup, main_phase) = (format_count(size.setup, "setup operation"), size.operations);
+        format!("the plan has {setup}, {main_phase} in the main phase, and then each action once per replica")
+    })
 }
 
 /// Prints the lines of the header that describe the programs.
