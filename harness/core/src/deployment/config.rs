@@ -3,14 +3,16 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
+use netsplit_nemesis::Step;
 use netsplit_runtime::behavior::Behavior;
 
 use super::{NODE_KINDS, NodeKind, RustNodes};
 use crate::config::application::Application;
 use crate::config::application::actions::ACTIONS_WORKLOAD;
+use crate::config::application::faults::find_undefined_name;
 use crate::config::application::service::Service;
 use crate::config::nodes::CLIENT_FACING_PREFIX;
-use crate::config::plugin::program_support;
+use crate::config::plugin::{program_support, require_plugin};
 use crate::config::{ProgramCluster, ProgramDigests};
 use crate::system_name::SystemName;
 use crate::untrusted::shell_quote;
@@ -43,6 +45,24 @@ impl<'c> Deployment<'c> {
         }
     }
 
+    /// Fails if this build cannot run the real programs of a plan, or if their config is invalid.
+    pub(crate) fn validate(self, has_real_redis: bool) -> Result<(), String> {
+        if self.has_programs() || has_real_redis {
+            require_plugin()?;
+        }
+        self.node_kind().validation_error().map_or(Ok(()), Err)
+    }
+
+    /// Returns an error message if a fault names something that the config does not define.
+    pub(crate) fn find_undefined_name(self, schedule: &[Step], nodes: &[String]) -> Option<String> {
+        find_undefined_name(self.0?, schedule, nodes)
+    }
+
+    /// Returns the config of `name`, if it is a variant of the same built-in server.
+    pub(crate) fn variant(self, name: &str) -> Option<ProgramCluster> {
+        self.0?.variant(name)
+    }
+
     /// Returns the change that gave such nodes the TCP of Linux.
     pub(crate) fn kernel_behavior(self) -> Behavior {
         if self.has_programs() { Behavior::ProgramKernels } else { Behavior::Kernels }
@@ -62,6 +82,11 @@ impl<'c> Deployment<'c> {
     /// Returns the service that runs on `node`.
     pub fn service(self, node: &str) -> Option<&'c Service> {
         self.0?.service_definition(node)
+    }
+
+    /// Returns whether `node` runs a job instead of a server.
+    pub(crate) fn is_job(self, node: &str) -> bool {
+        self.has(|cluster| cluster.is_job_node(node))
     }
 
     /// Returns the names of all nodes. The first `client_facing_count` nodes receive client requests.

@@ -16,8 +16,6 @@ use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::ping::{PING, PING_API};
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
-use crate::config::application::faults::find_undefined_name;
-use crate::config::plugin::require_plugin;
 use crate::deployment::{ClientRun, NodeKind};
 use crate::hooks::{Hooks, Threshold};
 use crate::model::{self, Model};
@@ -70,12 +68,7 @@ impl Case {
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
     pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
-        if plan.deployment().has_programs() || plan.redis == super::RedisKind::Server {
-            require_plugin().map_err(|reason| BadConfig::Inconsistent(reason.into()))?;
-        }
-        if let Some(reason) = plan.deployment().node_kind().validation_error() {
-            return Err(BadConfig::Inconsistent(reason));
-        }
+        plan.deployment().validate(plan.redis == super::RedisKind::Server).map_err(BadConfig::Inconsistent)?;
 
         let registry = registry.with_optional_cluster(plan.cluster.as_ref());
         let system = registry.variant(plan.system_name(), Some(plan.nodes.len()))?.system;
@@ -140,8 +133,7 @@ impl Case {
     /// Returns the hosts that can fail. A job is not a host.
     #[doc(hidden)]
     pub fn fallible_hosts(&self) -> Vec<String> {
-        let is_job = |host: &str| self.deployment().has(|config| config.is_job_node(host));
-        self.cluster().hosts().into_iter().filter(|host| !is_job(host)).collect()
+        self.cluster().hosts().into_iter().filter(|host| !self.deployment().is_job(host)).collect()
     }
 
     /// Creates a client for the workload. Each request uses the plan's timeout.
@@ -186,11 +178,7 @@ impl Case {
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
         let system = SystemName::parse(name).with_model(self.model());
-        self.with_plan(Plan {
-            system,
-            cluster: self.deployment().get(|config| config.variant(name)),
-            ..self.plan.clone()
-        })
+        self.with_plan(Plan { system, cluster: self.deployment().variant(name), ..self.plan.clone() })
     }
 
     /// Returns the same run, checked against `model`.
@@ -320,5 +308,5 @@ fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
         }
         fault => node_kind.unsupported_reason(fault.family()),
     });
-    reason.or_else(|| plan.deployment().get(|config| find_undefined_name(config, &plan.schedule, &plan.nodes)))
+    reason.or_else(|| plan.deployment().find_undefined_name(&plan.schedule, &plan.nodes))
 }
