@@ -125,6 +125,17 @@ fn minority_rejects_writes_as_having_no_effect() {
     assert!(reason.starts_with("refused: 503") && reason.contains("no effect"), "{reason}");
 }
 
+#[test]
+fn a_condition_that_is_not_ascii_reaches_the_leader() {
+    let result = start_cluster(3, SafetyRules::ALL).run_client(|net| async move {
+        let mut http = client_after_election(net).await;
+        let mut link_client = LinkClient::new(&mut http);
+        link_client.claim(&node_id(1), "a", FIRST_URL).await.unwrap();
+        link_client.compare_and_set(&node_id(1), "a", "https://example.com/é", SECOND_URL).await
+    });
+    assert_eq!(result, Ok(WriteResult::Refused(Some(FIRST_URL.into()))));
+}
+
 /// Returns the URL that `n1` reads for a link that was acknowledged 300 ms before all nodes lost power.
 fn read_after_power_loss(rules: SafetyRules) -> Option<String> {
     let mut cluster = start_cluster(3, rules);
