@@ -55,7 +55,7 @@ pub mod serve;
 pub use netsplit_checker as checker;
 pub use netsplit_nemesis as nemesis;
 pub use netsplit_runtime as runtime;
-pub use netsplit_runtime::{action, drop_in, hooks_of, sometimes, threshold};
+pub use netsplit_runtime::{action, drop_in, hooks_of, rand, sometimes, threshold};
 pub use netsplit_systems as systems;
 pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure, test};
 pub use netsplit_testing::prelude;

@@ -1,6 +1,6 @@
 //! Nemeses for the faults that occur between an application and its dependencies, and during its deployment.
 
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

@@ -4,7 +4,7 @@
 
 use std::ops::RangeInclusive;
 
-use rand::Rng;
+use rand::RngExt;
 
 use crate::episodes::{Episode, fault_per_episode_mid_sync, generate_episodes, into_schedule};
 use crate::target::{TargetSpec, sample_hosts};

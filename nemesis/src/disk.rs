@@ -10,7 +10,7 @@
 //! A system cannot defend against a sync that falsely reports success. That fault becomes visible only after a power
 //! loss.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::episodes::{Episode, fault_per_episode, generate_episodes, into_schedule};

@@ -1,6 +1,6 @@
 //! Nemeses that give every node the same fault in turn, so that even one run shows whether the cluster depends on a node.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::episodes::into_schedule;

@@ -3,7 +3,7 @@
 //! Each time the partition starts, connections break and timeouts begin. Each time it heals, all nodes reconnect and
 //! send at once. Leaders are deposed and elected throughout the fault.
 
-use rand::Rng;
+use rand::RngExt;
 
 use crate::episodes::fault_per_episode;
 use crate::partition::random_cut_kind;

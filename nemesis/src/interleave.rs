@@ -1,7 +1,7 @@
 //! A nemesis that varies the thread schedule of real programs, to expose race conditions that the default schedule
 //! hides.
 
-use rand::Rng;
+use rand::RngExt;
 
 use crate::episodes::into_schedule;
 use crate::{Fault, Nemesis, Target};

@@ -3,7 +3,7 @@
 //! The leader is not known in advance. The plan contains the placeholder `leader`, which the run's monitor resolves
 //! when the fault begins. In a system without a leader, a random node is targeted instead.
 
-use rand::Rng;
+use rand::RngExt;
 
 use crate::episodes::fault_per_episode;
 use crate::partition::random_cut_kind;

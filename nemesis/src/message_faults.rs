@@ -2,7 +2,7 @@
 //!
 //! `netsplit_runtime::net::conditions` describes their effect on links between nodes and on TCP connections.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 #[doc(hidden)]

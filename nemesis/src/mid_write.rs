@@ -8,7 +8,7 @@
 
 use std::ops::RangeInclusive;
 
-use rand::Rng;
+use rand::RngExt;
 
 use crate::episodes::triggered_faults;
 use crate::partition::random_cut_kind;

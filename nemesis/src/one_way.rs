@@ -4,7 +4,7 @@
 //! breaks the assumption that a node can reach every peer that it hears from. A connection can still be opened across
 //! the partition, because the simulated network completes the handshake, but the data sent on it is lost.
 
-use rand::Rng;
+use rand::RngExt;
 
 use crate::episodes::fault_per_episode;
 use crate::target::sample_hosts;

@@ -10,7 +10,7 @@
 //! Each shape comes in two kinds ([`CutKind`]). A *stall* holds messages, as if TCP retransmitted them. A *drop* loses
 //! packets, so TCP must retransmit them after the partition heals, or time out.
 
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
 

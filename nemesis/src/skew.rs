@@ -3,7 +3,7 @@
 //! The offsets cover the range seen in production, from milliseconds in a synchronized fleet to minutes on a machine
 //! whose time service has failed. Jepsen uses offsets of up to a few hundred seconds.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::episodes::fault_per_episode;

@@ -1,7 +1,7 @@
 //! Slow links, which add constant or variable latency without losing messages. A peer that times out may only be slow,
 //! and its response may still arrive.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::episodes::fault_per_episode;

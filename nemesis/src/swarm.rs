@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
@@ -95,7 +95,7 @@ fn choose_families<'f>(rng: &mut ChaCha8Rng, allowed_families: &BTreeSet<&'f str
     }
     if rng.random() {
         let count = rng.random_range(1..=MAX_SMALL_MIX_FAMILIES);
-        return candidates.choose_multiple(rng, count).copied().collect();
+        return candidates.sample(rng, count).copied().collect();
     }
     // A small mix has two families on average. This rate enables each family for 45% of all seeds.
     let enable_percent = 90 - 200 / u32::try_from(candidates.len()).unwrap_or(u32::MAX);

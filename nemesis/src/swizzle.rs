@@ -3,7 +3,7 @@
 //! A random subset of the nodes is isolated one at a time, and then reconnected one at a time in a different order. The
 //! cluster passes through many small, unusual partitions in quick succession.
 
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::SliceRandom;
 
 use crate::episodes::{Episode, generate_episodes, into_schedule};

@@ -6,7 +6,7 @@
 //! claim may succeed.
 
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;

@@ -9,7 +9,7 @@ use netsplit_runtime::clients::supervisor::{completed_jobs, nodes, start, submit
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::load::KeyDistribution;

@@ -2,7 +2,7 @@
 //! on the winner.
 
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;

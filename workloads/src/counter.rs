@@ -10,7 +10,7 @@ use netsplit_runtime::clients::shortener::{LinkClient, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{DEFAULT_ROTATION, generate_scripts_with_bursts, read_all_keys};

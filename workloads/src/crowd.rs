@@ -5,7 +5,7 @@
 //! last write never completed.
 
 use netsplit_runtime::clients::shortener::short_code;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

@@ -4,7 +4,7 @@
 //! original.
 
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;

@@ -10,7 +10,7 @@ use netsplit_checker::{Linearizable, Value};
 use netsplit_runtime::clients::shortener::{LinkClient, UPSERTS, short_code};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::load::KeyDistribution;

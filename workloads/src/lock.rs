@@ -17,7 +17,7 @@ use netsplit_runtime::clients::shortener::{FencedWriteResult, LinkClient, LockRe
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, generate_scripts_with_bursts, keys, read_all_keys};

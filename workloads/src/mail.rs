@@ -8,7 +8,7 @@ use netsplit_checker::objects::mailbox::Mailbox;
 use netsplit_runtime::clients::mailbox::{list_received, send};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

@@ -10,7 +10,7 @@ use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::registry::{call, register};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::load::KeyDistribution;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use netsplit_checker::Value;
 use netsplit_checker::specification::request_name;
 use netsplit_runtime::clients::shortener::short_code;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};

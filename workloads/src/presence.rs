@@ -9,7 +9,7 @@ use netsplit_checker::objects::presence::Presence;
 use netsplit_runtime::clients::groups::{join, leave, members};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};

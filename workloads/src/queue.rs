@@ -10,7 +10,7 @@ use netsplit_checker::objects::total_queue::TotalQueue;
 use netsplit_checker::{Cause, Checker, Evidence, History, Operation, Outcome, Verdict};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, keys};

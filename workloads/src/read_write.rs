@@ -8,7 +8,7 @@ use std::time::Duration;
 use netsplit_checker::{Value, models};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 #[doc(hidden)]

@@ -9,7 +9,7 @@ use netsplit_checker::{Value, models};
 use netsplit_runtime::clients::shortener::{LinkClient, WriteResult};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;

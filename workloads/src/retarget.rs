@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::{is_lasting, with_lasting_writes};

@@ -15,7 +15,7 @@ use netsplit_runtime::clients::shortener::{LinkClient, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{create_link_ops, generate_scripts, read_all_keys};

@@ -11,7 +11,7 @@ use netsplit_checker::Value;
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::load::KeyDistribution;

@@ -31,5 +31,5 @@ pub use explore::test;
 use netsplit_host as _;
 use netsplit_report as _;
 pub use netsplit_runtime as runtime;
-pub use netsplit_runtime::drop_in;
+pub use netsplit_runtime::{drop_in, rand};
 pub use netsplit_workloads as workloads;

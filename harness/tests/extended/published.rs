@@ -36,7 +36,7 @@ use netsplit_nemesis::{CutKind, Fault, Step};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_systems::node::REDIS_HOST;
 use netsplit_workloads::{Op, PlannedOp, Script};
-use rand::Rng;
+use rand::RngExt;
 
 use crate::generate_builtin_case;
 

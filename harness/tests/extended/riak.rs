@@ -11,7 +11,7 @@
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_systems::shortener::short_code;
 use netsplit_workloads::{Op, PlannedOp, Script};
-use rand::Rng;
+use rand::RngExt;
 
 use crate::published::{
     AcknowledgedWrite, MAJORITY_SIDE, MINORITY_SIDE, PARTITION_END_MS, PARTITION_START_MS, RUN_DURATION_MS, SEEDS,

@@ -8,7 +8,7 @@ use netsplit_runtime::net::packets::Passage;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::DiskFault;
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 
 use crate::class::FaultClass;
 use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step};

@@ -49,5 +49,8 @@ pub mod system;
 #[doc(hidden)]
 pub mod test_cluster;
 
+/// The version of `rand` whose traits [`Node::rng`](node::Node::rng) implements.
+pub use rand;
+
 #[doc(hidden)]
 pub use compat::*;

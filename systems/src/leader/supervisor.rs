@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_runtime::causes::Parents;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use tokio::sync::mpsc;
 

@@ -2,7 +2,7 @@
 
 use axum::middleware::from_fn;
 use netsplit_runtime::behavior::Behavior;
-use rand::Rng;
+use rand::RngExt;
 
 use super::consumer::Consumer;
 use super::message::{Reply, Request};

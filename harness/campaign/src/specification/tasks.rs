@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 
 use super::canary;
 use super::spec::{RunParams, Spec};

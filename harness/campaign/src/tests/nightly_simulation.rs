@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 
 use crate::execution::directory::{JOURNAL_FILE, RESULTS_FILE};
 use crate::execution::journal::{self, Journal, JournalError};

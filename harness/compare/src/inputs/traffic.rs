@@ -1,6 +1,6 @@
 //! The workload that a study describes.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::statistics::to_f64;

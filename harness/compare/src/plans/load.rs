@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use netsplit_workloads::{Op, PlannedOp};
-use rand::Rng;
+use rand::RngExt;
 
 use super::planner::{Client, MAX_CACHE_FILL_MS, Planner};
 use crate::inputs::{ComparisonSettings, Popularity, Traffic};

@@ -8,7 +8,7 @@ use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url};
 use netsplit_workloads::{Op, PlannedOp, Script};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

@@ -1,7 +1,7 @@
 //! Plans the runs that probe for one figure: redirects, staleness, missed own writes and convergence.
 
 use netsplit_workloads::{Op, PlannedOp, Script};
-use rand::Rng;
+use rand::RngExt;
 
 use super::Probe;
 use super::planner::{Client, Clients, Planner};

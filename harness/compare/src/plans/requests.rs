@@ -10,7 +10,7 @@ use netsplit_runtime::system::Offer;
 use netsplit_workloads::op::{generate_scripts, read_all_keys};
 use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url, replace_updates_with_new_links};
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
-use rand::Rng;
+use rand::RngExt;
 
 use crate::plan::Plan;
 use crate::plan::case::Case;

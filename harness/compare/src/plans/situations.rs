@@ -9,7 +9,7 @@ use netsplit_core::exhaustive::placements::power_loss;
 use netsplit_nemesis::{CutKind, Fault, Step, Target};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::{Op, PlannedOp};
-use rand::Rng;
+use rand::RngExt;
 
 use super::conditions::adapt_targets;
 use super::load::{Load, UpdateKeys, cache_fill_ms, warm_up_ms};

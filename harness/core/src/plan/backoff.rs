@@ -82,7 +82,7 @@ fn last_retransmission_ms(schedule: &[Step], length_ms: u64) -> u64 {
 #[cfg(test)]
 mod tests {
     use netsplit_runtime::node::rng::labeled_rng;
-    use rand::Rng;
+    use rand::RngExt;
 
     use super::*;
 

@@ -13,7 +13,7 @@ use netsplit_workloads::link_api::{self, LINK_API};
 use netsplit_workloads::op::keys;
 use netsplit_workloads::retarget::WITHOUT_CLICK;
 use netsplit_workloads::{Script, Workload, WorkloadShape, quiet};
-use rand::Rng;
+use rand::RngExt;
 
 use std::time::Duration;
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use netsplit_nemesis::Cluster;
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Latency, Plan, to_millis};

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use netsplit_nemesis::Step;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::Op;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;
@@ -196,7 +196,7 @@ fn extend_gaps(plan: &mut Plan, rng: &mut ChaCha8Rng) {
     event_times_ms.dedup();
     event_times_ms.retain(|ms| *ms > plan.start_ms);
     let (mut delays, probability) = (Vec::new(), *EXTEND_PROBABILITIES.choose(rng).expect("the list is not empty"));
-    for from_ms in event_times_ms.choose_multiple(rng, MAX_EXTENDED_GAPS) {
+    for from_ms in event_times_ms.sample(rng, MAX_EXTENDED_GAPS) {
         if rng.random_bool(probability) {
             delays.push((*from_ms, *EXTRA_DELAYS_MS.choose(rng).expect("the list is not empty")));
         }

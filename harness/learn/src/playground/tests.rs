@@ -2,7 +2,7 @@
 
 use netsplit_checker::{Event, Operation, Outcome};
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@ use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::op::generate_scripts;
 use netsplit_workloads::{Op, Script, WorkloadShape};
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use netsplit_core::plan::to_millis;
 use netsplit_nemesis::partition::{BRIDGE, HALVES, ISOLATE_ONE, MAJORITIES_RING, UNIFORM_SIZE};
 use netsplit_nemesis::{Cluster, CutKind, Fault, Nemesis, Phase, Schedule, Step};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

@@ -3,7 +3,7 @@
 
 use netsplit_workloads::op::generate_scripts;
 use netsplit_workloads::{Op, Script, WorkloadShape};
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value as Json, json};
 

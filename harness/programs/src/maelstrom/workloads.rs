@@ -5,7 +5,7 @@ use clap::ValueEnum;
 use netsplit_workloads::objects::registers_with_cas;
 use netsplit_workloads::op::{generate_scripts, keys};
 use netsplit_workloads::{Op, Script, Workload, WorkloadShape};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde_json::json;

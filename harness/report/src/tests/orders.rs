@@ -2,7 +2,7 @@
 
 use netsplit_checker::Operation;
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 
 use super::*;
 use crate::context::ReportContext;

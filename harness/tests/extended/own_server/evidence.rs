@@ -70,7 +70,7 @@ fn a_damaged_config_never_lets_the_bug_pass() {
         assert_eq!([exit_code("none", &config), exit_code("twice", &config)], [Some(0), Some(1)], "{config}");
         let (in_actions, in_rule): (Vec<usize>, Vec<usize>) =
             config.match_indices('<').map(|(index, _)| index + 1).partition(|index| *index < ACTIONS.len());
-        for &index in in_rule.iter().chain(in_actions.choose_multiple(rng, 2)) {
+        for &index in in_rule.iter().chain(in_actions.sample(rng, 2)) {
             let mut damaged = config.clone();
             damaged.replace_range(index..=index, ["", "x", "zz"].choose(rng).unwrap());
             assert!(matches!(exit_code("twice", &damaged), Some(1 | 2 | 64)), "{damaged}");

@@ -14,7 +14,7 @@ use netsplit::plan::{Config, Latency, Plan};
 use netsplit::registry::Registry;
 use netsplit::systems::shortener::short_code;
 use netsplit::workloads::{Op, PlannedOp};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Results, SYNC_MS};

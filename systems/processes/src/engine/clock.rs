@@ -26,7 +26,7 @@ use nix::fcntl::{FcntlArg, SealFlag, fcntl};
 use nix::libc;
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::RngCore;
+use rand_chacha::rand_core::Rng;
 
 use crate::Error;
 use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS};

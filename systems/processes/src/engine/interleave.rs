@@ -15,7 +15,7 @@ use self::SchedulingChange::{Delay, SingleStep, Yield};
 use nix::libc;
 use nix::sys::ptrace;
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::RngCore;
+use rand_chacha::rand_core::Rng;
 use syscalls::Sysno as S;
 
 use crate::engine::program_code::ProgramCode;

@@ -2,7 +2,7 @@
 //! stream, derived from the run's seed.
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 /// Creates the RNG for one boot of `node`. `boot_index` is 0 for the first boot.
 pub(crate) fn node_rng(seed: u64, node: usize, boot_index: u64) -> ChaCha8Rng {

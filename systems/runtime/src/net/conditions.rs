@@ -13,7 +13,7 @@ use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use netsplit_platform::tcp_timers::SynTimers;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 

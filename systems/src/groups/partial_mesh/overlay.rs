@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IteratorRandom;
 
 /// A node probes a silent peer in one of this many rounds on average, even if its active view is full. Otherwise, the
@@ -36,7 +36,7 @@ impl ActiveView {
     }
 
     /// Adds `node` as a neighbor. If the view is full, a random neighbor is evicted.
-    pub(super) fn add(&mut self, node: &Arc<str>, cluster_size: usize, rng: &mut impl Rng) {
+    pub(super) fn add(&mut self, node: &Arc<str>, cluster_size: usize, rng: &mut impl RngExt) {
         if !self.contains(node) && !self.has_room(cluster_size) {
             let evicted_neighbor = self.0.iter().choose(rng).cloned().expect("there is one where there is no room");
             self.0.remove(&evicted_neighbor);
@@ -53,7 +53,7 @@ impl ActiveView {
         &self,
         all_peers: &[Arc<str>],
         silent_peers: &[Arc<str>],
-        rng: &mut impl Rng,
+        rng: &mut impl RngExt,
     ) -> Option<(Arc<str>, bool)> {
         let non_neighbors =
             |peers: &[Arc<str>]| peers.iter().filter(|node| !self.contains(node)).cloned().collect::<Vec<_>>();

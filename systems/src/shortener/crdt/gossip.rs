@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_runtime::{sometimes, threshold};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 

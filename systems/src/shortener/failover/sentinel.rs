@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::causes;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{Instant, sleep};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use netsplit_runtime::system::{Level, Offer};
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::choices::{row, seen};

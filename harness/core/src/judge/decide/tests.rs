@@ -7,7 +7,7 @@ use netsplit_checker::{Actor, Event, History, Kind, Limits, Value};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
-use rand::Rng;
+use rand::RngExt;
 
 use super::{Decision, Outcome, Untested, decide};
 use crate::judge::contract::{Basis, Contract};
@@ -168,7 +168,7 @@ fn the_contract_changes_the_basis_but_not_the_outcome() {
 }
 
 /// Returns the steps of a store that loses all of its keys in a fault, up to the final reads, and then those reads.
-fn forgetful_store(rng: &mut impl Rng) -> (Vec<String>, Vec<String>) {
+fn forgetful_store(rng: &mut impl RngExt) -> (Vec<String>, Vec<String>) {
     let keys = &["x", "y", "z"][..rng.random_range(1..=3)];
     let fault = ["crash", "partition", "power-loss"][rng.random_range(0..3)];
     let length = rng.random_range(4..14);

@@ -15,7 +15,7 @@ use netsplit_nemesis::swarm::SWARM;
 use netsplit_nemesis::{NONE, Nemesis};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 use super::nemeses::{FaultScope, has_family};

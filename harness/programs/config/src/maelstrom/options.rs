@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use netsplit_runtime::system::Level;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -10,7 +10,7 @@ use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::CALLS;
 use netsplit_nemesis::{CallEffect, CallPhase, Fault, Schedule, Step, Target};
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 
 use crate::simulate::probes::observed_calls::observe_calls;
 

@@ -8,7 +8,7 @@ use netsplit_nemesis::application::{CALLS, COMMAND, UPGRADE, lasting_faults, spr
 use netsplit_nemesis::program_faults::ORIGINAL_VERSION;
 use netsplit_nemesis::{Fault, Nemesis, Phase, Schedule, Target};
 use netsplit_runtime::node::rng::labeled_rng;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::{IndexedRandom, IteratorRandom};
 use rand_chacha::ChaCha8Rng;
 

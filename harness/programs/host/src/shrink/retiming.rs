@@ -9,7 +9,7 @@ use netsplit_core::shrink::passes::{all_op_positions, evidence_op_positions, mat
 use netsplit_core::simulate::SimulationError;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Op, PlannedOp, Script};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use serde_json::Value as Json;
 

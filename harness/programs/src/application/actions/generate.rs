@@ -9,7 +9,7 @@ use std::time::Duration;
 use netsplit_core::deployment::OuterPhases;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
 

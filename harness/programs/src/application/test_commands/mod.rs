@@ -18,7 +18,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::op::generate_scripts;
 use netsplit_workloads::{Op, PlannedOp, Script, Workload, WorkloadShape};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 use crate::config_types::RecoverySettings;

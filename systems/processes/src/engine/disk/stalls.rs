@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use nix::libc;
-use rand_chacha::rand_core::RngCore;
+use rand_chacha::rand_core::Rng;
 use syscalls::Sysno as S;
 
 use crate::NodeId;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::stat::fstat;
-use rand_chacha::rand_core::RngCore;
+use rand_chacha::rand_core::Rng;
 use syscalls::Sysno as S;
 
 use super::content::DurableContent;

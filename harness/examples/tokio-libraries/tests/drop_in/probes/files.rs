@@ -3,8 +3,8 @@
 use std::io::{self, SeekFrom};
 use std::path::Path;
 
+use netsplit_testing::rand::RngExt;
 use netsplit_testing::runtime::node::rng::labeled_rng;
-use rand09::Rng;
 
 use super::tokio::fs::{self, File};
 use super::tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use netsplit_nemesis::program_faults::PARTIAL;
 use netsplit_nemesis::{CallEffect, CallPhase, CutKind, Delay, Fault, Schedule, Skew, Step, Target};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

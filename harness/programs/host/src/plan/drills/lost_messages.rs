@@ -2,7 +2,7 @@
 //! another shortly before a partition, and the partition hits each request in a different step.
 
 use netsplit_nemesis::{Delay, Fault, MessageFault};
-use rand::Rng;
+use rand::RngExt;
 
 use super::links::Link;
 use super::timeline::{REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks, targets};

@@ -9,7 +9,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::claim::CLAIM;
 use netsplit_workloads::{Op, PlannedOp, Script};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
 
