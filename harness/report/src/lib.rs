@@ -135,7 +135,7 @@ impl<'a> Report<'a> {
 
     /// Renders the figure of the account next to the numbered cause. It needs the style sheet of [`layout::Page`].
     #[doc(hidden)]
-    pub fn cause_figure(&self) -> Option<maud::Markup> {
+    pub fn cause_figure(&self) -> Option<maud::Html> {
         page::cause_html(&ReportContext::new(self))
     }
 

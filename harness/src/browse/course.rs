@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use netsplit_learn::lessons;
 
@@ -45,7 +45,7 @@ pub(super) fn exists_in(root: &Path) -> bool {
 }
 
 /// Renders the page header, which introduces the course and its intended audience.
-pub(super) fn render_header() -> Markup {
+pub(super) fn render_header() -> Html {
     html! {
         h1 { (TITLE) }
         p.lead {
@@ -61,7 +61,7 @@ pub(super) fn render_header() -> Markup {
 }
 
 /// Renders the list of lessons, the exercises and the notes for teachers.
-pub(super) fn render_section() -> Markup {
+pub(super) fn render_section() -> Html {
     html! {
         ol.course {
             @for lesson in lessons::index_entries() {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::cache::RunCache;
 use super::course;
@@ -143,7 +143,7 @@ pub(super) fn render_page(root: &Path, runs: &Runs, filter: Option<&RunFilter>) 
     page.render(Some("wide"), &header, &main)
 }
 
-fn render_related_links(root: &Path) -> Markup {
+fn render_related_links(root: &Path) -> Html {
     let pages: Vec<_> = RELATED_PAGES.iter().filter(|(file, _)| root.join(file).is_file()).collect();
     html! {
         @if !pages.is_empty() {
@@ -152,7 +152,7 @@ fn render_related_links(root: &Path) -> Markup {
     }
 }
 
-fn render_runs(runs: &Runs, filter: Option<&RunFilter>) -> Markup {
+fn render_runs(runs: &Runs, filter: Option<&RunFilter>) -> Html {
     html! {
         @if runs.all.is_empty() {
             p { "There are no runs yet. Start one with " code { "netsplit run" } "." }
@@ -187,7 +187,7 @@ fn partition_similar<'r>(runs: &'r [Run], filter: Option<&RunFilter>) -> (Vec<&'
 }
 
 /// Renders a collapsed group for each nemesis, with a link to each run's report.
-fn render_collapsed_groups(runs: &[&Run]) -> Markup {
+fn render_collapsed_groups(runs: &[&Run]) -> Html {
     let nemeses: BTreeSet<&str> = runs.iter().map(|run| run.nemesis.as_str()).collect();
     html! {
         @for nemesis in nemeses {
@@ -202,7 +202,7 @@ fn render_collapsed_groups(runs: &[&Run]) -> Markup {
 
 /// Renders the filter form. In a static file, the form stays hidden until the script that handles it loads. Over HTTP,
 /// the server handles the form.
-fn render_filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
+fn render_filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Html {
     let current_filter = filter.cloned().unwrap_or_default();
     let distinct_values =
         |field: fn(&Run) -> Vec<&str>| runs.iter().flat_map(|run| field(run)).collect::<BTreeSet<_>>();
@@ -249,7 +249,7 @@ fn option_label<'v>(field_name: &str, value: &'v str) -> &'v str {
     }
 }
 
-fn render_runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
+fn render_runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Html {
     let is_hidden = |run: &Run| filter.is_some_and(|filter| !filter.matches(run));
     html! {
         div.scroll tabindex="0" role="group" aria-label="Runs" {
@@ -262,7 +262,7 @@ fn render_runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
     }
 }
 
-fn render_row(run: &Run, is_hidden: bool) -> Markup {
+fn render_row(run: &Run, is_hidden: bool) -> Html {
     let anomalies: Vec<String> =
         run.anomalies.iter().map(|anomaly| anomaly.replace(char::is_whitespace, "-")).collect();
     // The file links are in the last column, which a narrow window hides, so the first cell also links to the report.

@@ -1,6 +1,6 @@
 //! Renders a campaign's results as one self-contained HTML page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::coverage::CoverageTable;
 use super::next_steps::{self, SuspectRange};
@@ -78,7 +78,7 @@ pub(crate) fn render(
     Page { title: &title, style: STYLE, scripts: &[], allows_forms: false }.render(None, &header, &main)
 }
 
-fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers) -> Markup {
+fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers) -> Html {
     let title = finding.title();
     let ongoing = outcome.since.iter().flat_map(|diff| &diff.still).find(|change| change.finding == title);
     let new = outcome.since.iter().flat_map(|diff| &diff.new).find(|change| change.finding == title);
@@ -112,11 +112,11 @@ fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers
 }
 
 /// The name of the directory can come from a downloaded file, so `./` keeps it from being a URL.
-fn report_link(trigger: &Finding) -> Markup {
+fn report_link(trigger: &Finding) -> Html {
     html! { @if let Some(dir) = &trigger.folder { ": " a href=(format!("./{dir}/report.html")) { "report" } } }
 }
 
-fn render_trend(outcome: &Outcome) -> Markup {
+fn render_trend(outcome: &Outcome) -> Html {
     let max_findings = outcome.nights.iter().map(|night| night.findings).fold(1, u64::max);
     html! {
         h2 { "Trend" }
@@ -128,7 +128,7 @@ fn render_trend(outcome: &Outcome) -> Markup {
     }
 }
 
-fn render_table(label: &str, table: &Table) -> Markup {
+fn render_table(label: &str, table: &Table) -> Html {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(label) { table.numbers[table.head.len() > 3] {
             thead { tr { @for heading in &table.head { th scope="col" { (heading) } } } }

@@ -5,7 +5,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::Kind;
 
 use super::notes::describe_nemesis;
@@ -49,7 +49,7 @@ const MARKS: [(Selector, &str, &str, &str); 5] = [
 ];
 
 /// Renders one group of plots for each scenario.
-pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings) -> Markup {
+pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings) -> Html {
     html! {
         p.legend {
             @for (_, class, meaning, shape) in MARKS {
@@ -74,7 +74,7 @@ pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings)
 }
 
 /// Plots each system's worst run in a situation. The plots share their axes.
-fn render_group(title: &str, profiles: &[Profile], situation: &Situation) -> Markup {
+fn render_group(title: &str, profiles: &[Profile], situation: &Situation) -> Html {
     let mut plots: Vec<(&Profile, &Observation)> = Vec::new();
     for profile in profiles {
         let runs = profile.observations.iter();
@@ -131,7 +131,7 @@ fn render_plot(
     observation @ Observation { run, timeline, .. }: &Observation,
     length: Duration,
     max_exponent: f64,
-) -> Markup {
+) -> Html {
     let Timeline { main_phase, faults, requests, .. } = timeline;
     let x = |time: Duration| {
         (LEFT + WIDTH * time.saturating_sub(main_phase.start).min(length).div_duration_f64(length)).round()

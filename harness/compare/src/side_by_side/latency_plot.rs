@@ -1,6 +1,6 @@
 //! Plots the latencies that the clients of each region see.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::table::Scorecard;
 use crate::table::figures::{Figure, READ_P50, READ_P99, WRITE_P50, WRITE_P99};
@@ -10,7 +10,7 @@ use crate::wording::figure_text::format_percentiles;
 const KINDS: [(&str, Figure, Figure); 2] = [("read", READ_P50, READ_P99), ("write", WRITE_P50, WRITE_P99)];
 
 /// Renders one group of bars for each region, all on one scale.
-pub(super) fn render(cards: &[Scorecard]) -> Markup {
+pub(super) fn render(cards: &[Scorecard]) -> Html {
     let names = cards.first().map_or_default(|card| card.regions.as_slice());
     let mut regions: Vec<Option<usize>> =
         if names.is_empty() { vec![None] } else { (0..names.len()).map(Some).collect() };

@@ -1,6 +1,6 @@
 //! Renders the results of `netsplit compare` as one self-contained HTML page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::figure_cells::region_summaries;
 use super::grid::full_grid;
@@ -103,7 +103,7 @@ pub fn render_html(
     Page { title: "netsplit compare", style: STYLE, scripts: &[], allows_forms: false }.render(None, &header, &main)
 }
 
-fn render_conditions(settings: &ComparisonSettings) -> Markup {
+fn render_conditions(settings: &ComparisonSettings) -> Html {
     html! {
         dl #conditions {
             dt { "Deployment" } dd { (render_inline_code(&describe_deployment(settings).join(" "))) }
@@ -112,7 +112,7 @@ fn render_conditions(settings: &ComparisonSettings) -> Markup {
     }
 }
 
-fn render_decision(cards: &[Scorecard], decisions: &[Decision], choice: Option<&str>) -> Markup {
+fn render_decision(cards: &[Scorecard], decisions: &[Decision], choice: Option<&str>) -> Html {
     html! {
         div #decision { @for paragraph in study::recommend(cards, decisions) { p { (render_inline_code(&paragraph)) } } }
         (full_grid(decisions).with_choice(choice).render_adaptive_html())
@@ -120,7 +120,7 @@ fn render_decision(cards: &[Scorecard], decisions: &[Decision], choice: Option<&
     }
 }
 
-fn render_changes(Changes { list, sentences }: &Changes) -> Markup {
+fn render_changes(Changes { list, sentences }: &Changes) -> Html {
     html! {
         h2 #changes { "Changes" }
         p { (sentences.join(" ")) }
@@ -128,7 +128,7 @@ fn render_changes(Changes { list, sentences }: &Changes) -> Markup {
     }
 }
 
-fn render_staleness(profiles: &[Profile], cards: &[Scorecard]) -> Markup {
+fn render_staleness(profiles: &[Profile], cards: &[Scorecard]) -> Html {
     html! {
         @if profiles.iter().any(|profile| profile.staleness().total().all > 0) {
             details #staleness { summary { "Fresh reads after an update" } (staleness_plots::render_curves(profiles)) }
@@ -137,7 +137,7 @@ fn render_staleness(profiles: &[Profile], cards: &[Scorecard]) -> Markup {
     }
 }
 
-fn render_requests(profiles: &[Profile], settings: &ComparisonSettings) -> Markup {
+fn render_requests(profiles: &[Profile], settings: &ComparisonSettings) -> Html {
     html! {
         summary { "Requests during faults" }
         p { "Each mark is one request. Its position shows when it was sent and how long it took." }
@@ -145,7 +145,7 @@ fn render_requests(profiles: &[Profile], settings: &ComparisonSettings) -> Marku
     }
 }
 
-fn render_anomalies(anomalies: &[ListedAnomaly]) -> Markup {
+fn render_anomalies(anomalies: &[ListedAnomaly]) -> Html {
     html! {
         summary { "Anomalies" }
         @if anomalies.is_empty() { p { "The runs showed no anomalies." } }
@@ -162,7 +162,7 @@ fn render_details(
     cards: &[Scorecard],
     settings: &ComparisonSettings,
     overview: &Summary,
-) -> Markup {
+) -> Html {
     let summary = rows::summary(profiles, cards);
     let regions = region_summaries(cards);
     html! {

@@ -1,6 +1,6 @@
 //! Draws the axes of a plot, and styles its curves.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(super) const LEFT: f64 = 56.0;
 pub(super) const WIDTH: f64 = 320.0;
@@ -18,7 +18,7 @@ pub(super) fn curve_class(index: usize) -> String {
 }
 
 /// Renders a piece of a curve for a legend.
-pub(super) fn render_key(index: usize) -> Markup {
+pub(super) fn render_key(index: usize) -> Html {
     html! { svg.key viewBox="0 0 30 10" aria-hidden="true" { path class=(curve_class(index)) d="M0 5h30" {} } }
 }
 
@@ -66,7 +66,7 @@ impl Frame {
         (10.0 * (TOP + self.height * (1.0 - self.y_axis.share(value)))).round() / 10.0
     }
 
-    pub(super) fn render(&self, [x_title, y_title]: [&str; 2], description: &str, marks: &Markup) -> Markup {
+    pub(super) fn render(&self, [x_title, y_title]: [&str; 2], description: &str, marks: &Html) -> Html {
         let bottom = TOP + self.height;
         html! {
             svg viewBox={ "0 0 400 " (bottom + 3.0 * LINE) } role="img" aria-label=(description) {

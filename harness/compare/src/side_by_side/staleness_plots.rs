@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::plot::{Axis, Frame, LEFT, LINE, TOP, WIDTH, curve_class, render_key};
 use crate::report::formatting::format_list;
@@ -37,7 +37,7 @@ fn points(cards: &[Scorecard]) -> Vec<Point<'_>> {
 }
 
 /// Renders one numbered point for each design, and a list of the numbers.
-pub(super) fn render_frontier(cards: &[Scorecard]) -> Markup {
+pub(super) fn render_frontier(cards: &[Scorecard]) -> Html {
     let points = points(cards);
     let frame = Frame {
         x_axis: Axis::covering(points.iter().map(|point| point.latency.value)),
@@ -94,7 +94,7 @@ pub(super) fn render_frontier(cards: &[Scorecard]) -> Markup {
 /// Renders the probability of a fresh read against the time since the update, for all designs on one pair of axes.
 ///
 /// Source: Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums" (2012).
-pub(super) fn render_curves(profiles: &[Profile]) -> Markup {
+pub(super) fn render_curves(profiles: &[Profile]) -> Html {
     let curves = profiles.iter().map(|profile| (profile, profile.staleness()));
     let (stale, fresh): (Vec<_>, Vec<_>) =
         curves.filter(|(_, curve)| curve.total().all > 0).partition(|(_, curve)| curve.total().hits > 0);

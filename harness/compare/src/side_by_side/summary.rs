@@ -1,7 +1,7 @@
 //! The side-by-side table that `compare` prints and that starts the `matrix` page. It has one column per system and one
 //! row per metric, or the reverse if a comparison has many systems.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_report::table::{Table, wrapped};
 
 use crate::table::Scorecard;
@@ -40,7 +40,7 @@ impl Summary {
         Summary { chosen: name.map(str::to_owned), ..self }
     }
 
-    fn render_name(&self, name: &str) -> Markup {
+    fn render_name(&self, name: &str) -> Html {
         html! { (name) @if self.chosen.as_deref() == Some(name) { " " span.chosen { "chosen" } } }
     }
 
@@ -74,12 +74,12 @@ impl Summary {
     }
 
     /// Renders the table, with a row for each system if there are many.
-    pub(crate) fn render_adaptive_html(&self) -> Markup {
+    pub(crate) fn render_adaptive_html(&self) -> Html {
         if self.has_many_systems() { self.render_html_rows() } else { self.render_html() }
     }
 
     /// Renders tables with one row per system.
-    fn render_html_rows(&self) -> Markup {
+    fn render_html_rows(&self) -> Html {
         let indexes: Vec<usize> = (0..self.metrics.len()).collect();
         let table_count = indexes.len().div_ceil(MAX_METRIC_COLUMNS).max(1);
         html! {
@@ -131,7 +131,7 @@ impl Summary {
 
     /// Renders a table for wide screens, and one card per system for narrow screens. The page must include
     /// `summary.css`.
-    pub fn render_html(&self) -> Markup {
+    pub fn render_html(&self) -> Html {
         html! {
             div.scroll.side-by-side tabindex="0" role="group" aria-label="Systems side by side" {
                 table {
@@ -163,7 +163,7 @@ impl Summary {
     }
 
     /// Renders the explanation of each metric.
-    pub fn methods_html(&self) -> Markup {
+    pub fn methods_html(&self) -> Html {
         html! { dl { @for (name, method) in self.methods() { dt { (name) } dd { (method) } } } }
     }
 }
@@ -176,7 +176,7 @@ fn class(cell: &TableCell) -> Option<&'static str> {
     }
 }
 
-fn render_cell(cell: &TableCell) -> Markup {
+fn render_cell(cell: &TableCell) -> Html {
     html! {
         @if let Some(link) = &cell.link { a href=(link) { (cell.text) } } @else { (cell.text) }
         @for line in &cell.evidence { small.evidence { (line) } }

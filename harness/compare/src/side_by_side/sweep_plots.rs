@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_core::system_name::SystemName;
 
 use super::plot::{Axis, Frame, curve_class, render_key};
@@ -21,7 +21,7 @@ const PLOTS: [(&str, Situation, &[Figure]); 5] = [
 ];
 
 /// Renders the plots of each parameter that has several values while the others stay the same.
-pub(super) fn render(cards: &[Scorecard]) -> Markup {
+pub(super) fn render(cards: &[Scorecard]) -> Html {
     let mut sweeps: BTreeMap<(&str, String), Vec<(&str, &Scorecard)>> = BTreeMap::new();
     for card in cards {
         for assignment in SystemName::parse(card.system).assignments() {
@@ -47,7 +47,7 @@ fn render_plot(
     parameter: &str,
     designs: &[(&str, &Scorecard)],
     (title, situation, figures): &(&str, Situation, &[Figure]),
-) -> Markup {
+) -> Html {
     let points_of = |figure: &Figure| -> Vec<(f64, f64)> {
         let scale = if figure.unit == Unit::Time { 1.0 } else { 100.0 };
         let to_point = |(index, (_, card)): (u64, &(&str, &Scorecard))| {

@@ -2,7 +2,7 @@
 
 #![expect(missing_docs, reason = "the items are hidden, and their replacements are documented")]
 
-use maud::Markup;
+use maud::Html;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
@@ -157,7 +157,7 @@ pub fn html_with_designs(
     page::html_page(&to_rows(aggregates), designs, messages, servers, has_analyses, command)
 }
 
-pub fn render_row(aggregate: &Aggregate) -> Markup {
+pub fn render_row(aggregate: &Aggregate) -> Html {
     page::detailed_row(&to_row(aggregate))
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_compare::statistics::to_f64;
 
 use super::lesson::Lesson;
@@ -17,7 +17,7 @@ type Position = (f64, f64);
 ///
 /// If `is_template` is true, the diagram is a template for the player. It then includes every partition, for the player
 /// to show and hide, and no messages.
-pub(super) fn render_at(lesson: &Lesson, playback: &Playback, at: u64, is_template: bool) -> Markup {
+pub(super) fn render_at(lesson: &Lesson, playback: &Playback, at: u64, is_template: bool) -> Html {
     let position_of = |name: &str| host_position(lesson, name);
     let partitions =
         playback.partitions.iter().filter(|partition| is_template || (partition.from <= at && at < partition.to));
@@ -76,7 +76,7 @@ fn partition_line(lesson: &Lesson, partition: &Partition) -> (Position, Position
     if (ax - bx).abs() >= (ay - by).abs() { ((x, 32.0), (x, 100.0)) } else { ((0.0, y), (100.0, y)) }
 }
 
-fn render_host(lesson: &Lesson, name: &str, view: &HostView) -> Markup {
+fn render_host(lesson: &Lesson, name: &str, view: &HostView) -> Html {
     let (x, y) = host_position(lesson, name);
     let css_class = if lesson.clients.contains(&name) { "client" } else { "node" };
     html! {
@@ -87,7 +87,7 @@ fn render_host(lesson: &Lesson, name: &str, view: &HostView) -> Markup {
     }
 }
 
-fn render_value(lesson: &Lesson, stored_value: &StoredValue) -> Markup {
+fn render_value(lesson: &Lesson, stored_value: &StoredValue) -> Html {
     html! {
         span.value .(format!("v{}", stored_value.value)) {
             @if !stored_value.of.is_empty() { small { (stored_value.of) " " } }
@@ -101,7 +101,7 @@ fn is_in_flight(message: &Message, at_ms: u64) -> bool {
     message.sent <= at_ms && at_ms < message.ends
 }
 
-fn render_message(lesson: &Lesson, message: &Message, at_ms: u64) -> Markup {
+fn render_message(lesson: &Lesson, message: &Message, at_ms: u64) -> Html {
     let ((x1, y1), (x2, y2)) = (host_position(lesson, &message.from), host_position(lesson, &message.to));
     let progress = message_progress(message, at_ms);
     let is_stopped = (progress - 0.5).abs() < f64::EPSILON;

@@ -56,7 +56,7 @@ pub(super) struct LessonRun {
     pub(super) notes: Vec<Option<&'static str>>,
     pub(super) questions: Vec<QuizQuestion>,
     /// The cause of the run's anomaly and its figure, as in a report.
-    pub(super) account: Option<maud::Markup>,
+    pub(super) account: Option<maud::Html>,
 }
 
 impl LessonRun {

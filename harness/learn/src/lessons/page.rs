@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use super::diagram;
@@ -58,13 +58,13 @@ pub(crate) fn render_html(lessons: &[Lesson], lesson_index: usize, runs: &[Lesso
                 a href=(format!("{}.html", next_lesson.name)) { "Next: " (next_lesson.title) }
             } @else { a href="../index.html#exercises" { "Next: Exercises" } }
         }
-        script #runs type="application/json" { (PreEscaped(player_json(lesson, runs))) }
+        script #runs type="application/json" { (Html::from_already_escaped(player_json(lesson, runs))) }
     };
     page.render(Some("lesson"), &header, &main)
 }
 
 /// Renders a paragraph, marking each term in `*asterisks*` as a definition.
-fn render_with_definitions(text: &str) -> Markup {
+fn render_with_definitions(text: &str) -> Html {
     html! {
         @for (index, part) in text.split('*').enumerate() {
             @if index % 2 == 1 { dfn { (part) } } @else { (part) }
@@ -73,7 +73,7 @@ fn render_with_definitions(text: &str) -> Markup {
 }
 
 /// Renders the player, which stays empty and hidden until the script fills it in.
-fn render_player(lesson: &Lesson, runs: &[LessonRun]) -> Markup {
+fn render_player(lesson: &Lesson, runs: &[LessonRun]) -> Html {
     html! {
         section #player hidden aria-label="The run" {
             div.screen {}
@@ -105,7 +105,7 @@ fn last_event_text(run: &LessonRun) -> &str {
 }
 
 /// Renders a run as a list of steps, with a diagram at each quiz question and at the last event.
-fn render_transcript(lesson: &Lesson, run: &LessonRun) -> Markup {
+fn render_transcript(lesson: &Lesson, run: &LessonRun) -> Html {
     let last_event_index = run.playback.events.len().saturating_sub(1);
     let events_with_diagram: BTreeSet<usize> =
         run.questions.iter().map(|quiz_question| quiz_question.event).chain([last_event_index]).collect();
@@ -124,7 +124,7 @@ fn render_transcript(lesson: &Lesson, run: &LessonRun) -> Markup {
     }
 }
 
-fn render_question(quiz_question: &QuizQuestion) -> Markup {
+fn render_question(quiz_question: &QuizQuestion) -> Html {
     let correct_choice = quiz_question.choices.iter().find(|choice| choice.is_right);
     html! {
         p.question { (quiz_question.asks) }
@@ -137,7 +137,7 @@ fn format_time(ms: u64) -> String {
 }
 
 /// Renders the section that lists each run's verdict and explains how to reproduce the runs.
-fn render_reproduction_steps(runs: &[LessonRun]) -> Markup {
+fn render_reproduction_steps(runs: &[LessonRun]) -> Html {
     html! {
         details.proof {
             summary { "Reproduce these runs" }

@@ -4,7 +4,7 @@
 //! Source: Abadi, "Consistency Tradeoffs in Modern Distributed Database System Design" (2012), which calls this
 //! trade-off PACELC.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::describe::to_ms;
 use super::row::MatrixRow;
@@ -37,7 +37,7 @@ struct SystemRow<'a> {
 }
 
 /// Renders both charts without the buggy variants, followed by a collapsed copy that includes them.
-pub(super) fn render_charts(results: &[MatrixRow]) -> Markup {
+pub(super) fn render_charts(results: &[MatrixRow]) -> Html {
     let (buggy_results, correct_results): (Vec<&MatrixRow>, Vec<&MatrixRow>) =
         results.iter().partition(|result| is_buggy_variant(&result.system, results));
     let all_results: Vec<&MatrixRow> = results.iter().collect();
@@ -57,7 +57,7 @@ fn is_buggy_variant(system: &str, results: &[MatrixRow]) -> bool {
 }
 
 /// Renders the availability chart and the latency chart. A chart is omitted if its nemesis has no runs.
-fn render_chart_pair(results: &[&MatrixRow]) -> Markup {
+fn render_chart_pair(results: &[&MatrixRow]) -> Html {
     let rows_for_nemesis = |nemesis: &str, make_row: fn(&MatrixRow) -> Option<SystemRow<'_>>| -> Vec<SystemRow<'_>> {
         let is_included = |result: &&MatrixRow| result.nemesis == nemesis && result.models.strongest_rank().is_some();
         results.iter().copied().filter(is_included).filter_map(make_row).collect()
@@ -111,7 +111,7 @@ fn latency_row(result: &MatrixRow) -> Option<SystemRow<'_>> {
     })
 }
 
-fn render_chart(title: &str, ticks: &[&str], system_rows: &[SystemRow<'_>], caption: &Markup) -> Markup {
+fn render_chart(title: &str, ticks: &[&str], system_rows: &[SystemRow<'_>], caption: &Html) -> Html {
     let rows = group_by_model(system_rows);
     let marks = html! {
         @for (y, row) in (ROW_HEIGHT..).step_by(ROW_HEIGHT as usize).zip(&rows) {
@@ -125,7 +125,7 @@ fn render_chart(title: &str, ticks: &[&str], system_rows: &[SystemRow<'_>], capt
 }
 
 /// Renders the frame of a chart that has `row_count` rows and an axis labeled with `ticks`.
-pub(super) fn render_frame(title: &str, ticks: &[&str], row_count: usize, marks: &Markup, caption: &Markup) -> Markup {
+pub(super) fn render_frame(title: &str, ticks: &[&str], row_count: usize, marks: &Html, caption: &Html) -> Html {
     let bottom_y = ROW_HEIGHT * u32::try_from(row_count).expect("there are few systems") + ROW_HEIGHT / 2;
     let tick_intervals = u32::try_from(ticks.len() - 1).expect("there are few ticks");
     html! {
@@ -165,7 +165,7 @@ fn group_by_model<'a>(all_rows: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
     rows
 }
 
-fn render_system_row(y: u32, SystemRow { result, filled_dot, hollow_dot, label }: &SystemRow<'_>) -> Markup {
+fn render_system_row(y: u32, SystemRow { result, filled_dot, hollow_dot, label }: &SystemRow<'_>) -> Html {
     let x = |fraction: f64| format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * fraction);
     let center_y = y - 4;
     html! {

@@ -2,7 +2,7 @@
 //!
 //! When every node talks to every other node, each added node increases the traffic without increasing the work done.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
 use super::measure::Measurement;
@@ -81,7 +81,7 @@ fn parse_series(table: &Table) -> Vec<Series> {
 }
 
 /// Renders the chart, or nothing if the table is empty.
-pub(super) fn render_chart(table: &Table) -> Markup {
+pub(super) fn render_chart(table: &Table) -> Html {
     let all_series = parse_series(table);
     let title = "Messages per operation as the cluster grows";
     let marks = html! { @for (y, line) in (ROW_HEIGHT..).step_by(ROW_HEIGHT as usize).zip(&all_series) { (render_series(y, line)) } };
@@ -98,7 +98,7 @@ pub(super) fn render_chart(table: &Table) -> Markup {
     }
 }
 
-fn render_series(y: u32, line: &Series) -> Markup {
+fn render_series(y: u32, line: &Series) -> Html {
     let x = |per_operation: f64| {
         format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * (per_operation.max(1.0).log10() / 4.0).min(1.0))
     };

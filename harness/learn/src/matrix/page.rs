@@ -3,7 +3,7 @@
 
 use std::sync::LazyLock;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::chart::render_charts;
 use super::describe::{DETAILED_COLUMNS, report_path};
@@ -70,7 +70,7 @@ pub fn html_page(
 }
 
 /// Renders the filter form. The form stays hidden until its script runs.
-fn render_filters() -> Markup {
+fn render_filters() -> Html {
     html! {
         form.filters hidden {
             label { "System " input type="search" name="system" autocomplete="off"; }
@@ -81,7 +81,7 @@ fn render_filters() -> Markup {
     }
 }
 
-fn results_table(rows: &[MatrixRow]) -> Markup {
+fn results_table(rows: &[MatrixRow]) -> Html {
     html! {
         div.scroll tabindex="0" role="group" aria-label="Detailed results" {
             table.numbers.sortable #comparison {
@@ -94,12 +94,12 @@ fn results_table(rows: &[MatrixRow]) -> Markup {
 }
 
 /// Renders a list item with a published claim and whether the comparison confirms it.
-pub fn expectation_item(result: &ExpectationResult) -> Markup {
+pub fn expectation_item(result: &ExpectationResult) -> Html {
     html! { li.bad[!result.is_met()] { (render_inline_code(&result.describe())) } }
 }
 
 /// Renders one row of the detailed table.
-pub(crate) fn detailed_row(row: &MatrixRow) -> Markup {
+pub(crate) fn detailed_row(row: &MatrixRow) -> Html {
     let is_violation = row.violates_claim();
     let anomaly = row.anomaly().unwrap_or_default();
     html! {

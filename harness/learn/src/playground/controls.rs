@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::describe_values;
 use netsplit_runtime::system::System;
@@ -20,17 +20,17 @@ use super::wording::{describe_action, describe_op, seconds};
 /// The ID of the form that every [`step_button`] submits.
 const STEP_FORM: &str = "add-step";
 
-fn hidden_fields(scenario: &PageState) -> Markup {
+fn hidden_fields(scenario: &PageState) -> Html {
     html! { @for (name, value) in scenario.fields() { input type="hidden" name=(name) value=(value); } }
 }
 
 /// Renders the hidden fields of a form that adds a step at `now_ms`.
-pub(super) fn step_fields(scenario: &PageState, now_ms: u64) -> Markup {
+pub(super) fn step_fields(scenario: &PageState, now_ms: u64) -> Html {
     html! { (hidden_fields(scenario)) input type="hidden" name="now" value=(now_ms); }
 }
 
 /// Renders a button that adds a step. The button is disabled if the step would change nothing.
-pub(super) fn step_button(scenario: &PageState, id: &str, icon: Icon, label: &str, action: &Action) -> Markup {
+pub(super) fn step_button(scenario: &PageState, id: &str, icon: Icon, label: &str, action: &Action) -> Html {
     let has_effect = match action {
         Action::Partition(side) => side.len() < scenario.hosts().len(),
         _ if action.is_repair() => scenario.ongoing_faults().iter().any(|fault| action.ends(fault)),
@@ -44,7 +44,7 @@ pub(super) fn step_button(scenario: &PageState, id: &str, icon: Icon, label: &st
 }
 
 /// Renders the form that chooses the designs, their parameters and the number of nodes.
-pub(super) fn render_designs(playground: &Playground, scenario: &PageState) -> Markup {
+pub(super) fn render_designs(playground: &Playground, scenario: &PageState) -> Html {
     html! {
         form.designs action="/" {
             (hidden_fields(scenario))
@@ -57,7 +57,7 @@ pub(super) fn render_designs(playground: &Playground, scenario: &PageState) -> M
     }
 }
 
-fn render_settings(playground: &Playground, scenario: &PageState) -> Markup {
+fn render_settings(playground: &Playground, scenario: &PageState) -> Html {
     let designs = ["first-parameters", "second-parameters"].into_iter().zip(&scenario.systems);
     html! {
         div #settings popover role="dialog" aria-label="Settings" {
@@ -86,7 +86,7 @@ fn render_settings(playground: &Playground, scenario: &PageState) -> Markup {
     }
 }
 
-fn design_choice(playground: &Playground, scenario: &PageState, position: usize) -> Markup {
+fn design_choice(playground: &Playground, scenario: &PageState, position: usize) -> Html {
     let registry = &playground.registry;
     let (field, label) = [("first", "Design"), ("second", "Compare with")][position];
     let chosen = scenario.systems.get(position).map_or("", |system| SystemName::parse(system.name).base);
@@ -107,7 +107,7 @@ fn design_choice(playground: &Playground, scenario: &PageState, position: usize)
 }
 
 /// Renders the buttons that concern no single host, and the player for the time up to `now_ms`.
-pub(super) fn render_toolbar(scenario: &PageState, first_ms: u64, now_ms: u64) -> Markup {
+pub(super) fn render_toolbar(scenario: &PageState, first_ms: u64, now_ms: u64) -> Html {
     let last_step_ms = scenario.steps.last().map_or(now_ms, |step| step.at_ms);
     let undo_address =
         scenario.steps.split_last().map(|(_, earlier)| scenario.with_steps(earlier.to_vec()).address("/"));
@@ -130,7 +130,7 @@ pub(super) fn render_toolbar(scenario: &PageState, first_ms: u64, now_ms: u64) -
 }
 
 /// Renders the steps, each with links that remove it or go back to it.
-pub(super) fn render_steps(scenario: &PageState) -> Markup {
+pub(super) fn render_steps(scenario: &PageState) -> Html {
     let steps = &scenario.steps;
     let address = |steps: Vec<_>| scenario.with_steps(steps).address("/");
     html! {
@@ -155,7 +155,7 @@ pub(super) fn render_steps(scenario: &PageState) -> Markup {
 }
 
 /// Renders the faults and the requests of a saved run, in the order of their times.
-fn saved_steps(scenario: &PageState, saved: &SavedRun) -> Markup {
+fn saved_steps(scenario: &PageState, saved: &SavedRun) -> Html {
     let faults = saved.plan.schedule.iter().map(|step| {
         let hosts: Vec<String> = step.fault.targets().iter().map(ToString::to_string).collect();
         (step.at_ms, format!("Fault: {}, until {}", step.fault.describe(&hosts), seconds(step.ends_ms())))

@@ -5,7 +5,7 @@
 
 use std::f64::consts::TAU;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::faults::ActiveFault;
 use super::{icons, menus};
@@ -59,7 +59,7 @@ fn place_handle(start: Point, end: Point, host_count: usize) -> Point {
 }
 
 /// Renders the diagram of the design at position `pane`.
-pub(super) fn render(pane: usize, hosts: &[String], faults: &[ActiveFault<'_>]) -> Markup {
+pub(super) fn render(pane: usize, hosts: &[String], faults: &[ActiveFault<'_>]) -> Html {
     let points = place_hosts(hosts.len());
     let top_count = hosts.len().div_ceil(2);
     let card = |index: usize| {
@@ -103,7 +103,7 @@ fn render_link(
     [a, b]: [&String; 2],
     [start, handle, end]: [Point; 3],
     faults: &[ActiveFault<'_>],
-) -> Markup {
+) -> Html {
     let periods = |applies: &dyn Fn(&&ActiveFault<'_>) -> bool| {
         let periods: Vec<_> = faults.iter().filter(applies).map(|fault| &fault.period_ms).collect();
         serde_json::to_string(&periods).expect("numbers serialize")

@@ -1,6 +1,6 @@
 //! The line icons of the page. They are inline, because the page loads no other resource.
 
-use maud::{Markup, Render, html};
+use maud::{Output, ToHtml, html};
 
 /// An SVG path in a square of 24 units.
 #[derive(Clone, Copy)]
@@ -23,8 +23,8 @@ pub(super) const SLOW: Icon = Icon("M2 12q2.5-9 5 0t5 0 5 0 5 0");
 pub(super) const UNDO: Icon = Icon("M9 4L4 9l5 5M4 9h11a5 5 0 0 1 0 11h-4");
 pub(super) const USER: Icon = Icon("M12 3a4 4 0 1 0 .01 0M4 21a8 7 0 0 1 16 0z");
 
-impl Render for Icon {
-    fn render(&self) -> Markup {
-        html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(self.0) {} } }
+impl ToHtml for Icon {
+    fn append_html_to(&self, output: &mut Output) {
+        output.push(html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(self.0) {} } });
     }
 }

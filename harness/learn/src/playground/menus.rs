@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::Op;
 use netsplit_workloads::ping::PING;
@@ -31,7 +31,7 @@ pub(super) fn link_title(a: &str, b: &str) -> String {
 }
 
 /// Renders every menu. Each choice adds a step at `now_ms`.
-pub(super) fn render(scenario: &PageState, now_ms: u64) -> Markup {
+pub(super) fn render(scenario: &PageState, now_ms: u64) -> Html {
     let hosts = scenario.hosts();
     html! {
         @for (index, host) in hosts.iter().enumerate() {
@@ -44,7 +44,7 @@ pub(super) fn render(scenario: &PageState, now_ms: u64) -> Markup {
     }
 }
 
-fn menu(id: &str, title: &str, content: &Markup) -> Markup {
+fn menu(id: &str, title: &str, content: &Html) -> Html {
     html! {
         div.menu id=(id) popover role="dialog" aria-label=(title) {
             h2 { (title) }
@@ -54,7 +54,7 @@ fn menu(id: &str, title: &str, content: &Markup) -> Markup {
     }
 }
 
-fn host_faults(scenario: &PageState, host: &String) -> Markup {
+fn host_faults(scenario: &PageState, host: &String) -> Html {
     let button = |name: &str, icon, label, action: Action| {
         step_button(scenario, &format!("{name}-{host}"), icon, label, &action)
     };
@@ -86,7 +86,7 @@ fn host_faults(scenario: &PageState, host: &String) -> Markup {
     }
 }
 
-fn link_faults(scenario: &PageState, a: &String, b: &String) -> Markup {
+fn link_faults(scenario: &PageState, a: &String, b: &String) -> Html {
     let button = |name: &str, icon, label: &str, action: Action| {
         step_button(scenario, &format!("{name}-{a}-{b}"), icon, label, &action)
     };
@@ -111,7 +111,7 @@ fn link_faults(scenario: &PageState, a: &String, b: &String) -> Markup {
     }
 }
 
-fn requests(scenario: &PageState, node: &String, now_ms: u64) -> Markup {
+fn requests(scenario: &PageState, node: &String, now_ms: u64) -> Html {
     let workload = scenario.saved.as_ref().map(|saved| saved.plan.workload.as_str());
     let has_requests = workload.is_none_or(|name| [PING.name, RETARGET.name].contains(&name));
 
@@ -129,7 +129,7 @@ fn requests(scenario: &PageState, node: &String, now_ms: u64) -> Markup {
 }
 
 /// Renders a request as a sentence that starts with its button.
-fn request_row(command: &str, node: &str, rest: &Markup) -> Markup {
+fn request_row(command: &str, node: &str, rest: &Html) -> Html {
     html! {
         div.request {
             button id=(format!("{command}-{node}")) name="do" value=(command) { (command) }
@@ -138,7 +138,7 @@ fn request_row(command: &str, node: &str, rest: &Markup) -> Markup {
     }
 }
 
-fn ping_requests(scenario: &PageState, node: &str) -> Markup {
+fn ping_requests(scenario: &PageState, node: &str) -> Html {
     let last_pinged = scenario.steps.iter().rev().find_map(|step| match &step.action {
         Action::Request { node, request: Request::Ping } => Some(node),
         _ => None,
@@ -155,7 +155,7 @@ fn ping_requests(scenario: &PageState, node: &str) -> Markup {
     }
 }
 
-fn link_requests(scenario: &PageState, node: &str) -> Markup {
+fn link_requests(scenario: &PageState, node: &str) -> Html {
     // Scripts find the fields of the first node by their plain names.
     let id = |name: &str| if node == scenario.nodes()[0] { name.to_owned() } else { format!("{name}-{node}") };
     let field = |name: &str, value: &str| {

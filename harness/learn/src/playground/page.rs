@@ -1,6 +1,6 @@
 //! Renders the playground's page from its parts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::challenges::{CHALLENGES, Challenge};
 use super::run::DesignRun;
@@ -22,7 +22,7 @@ pub const SCRIPT: &str = concat!(
 const STYLE: &str =
     concat!(include_str!("assets/page.css"), include_str!("assets/diagram.css"), include_str!("assets/menus.css"));
 
-fn render_page(main: &Markup) -> String {
+fn render_page(main: &Html) -> String {
     let header = html! {
         h1 { a href="/" { "netsplit " span { "playground" } } }
         p.about { "Break a cluster, and see what its users get." }
@@ -60,7 +60,7 @@ pub(super) fn render(playground: &Playground, scenario: &PageState, runs: &[Desi
     })
 }
 
-fn render_challenges(scenario: &PageState) -> Markup {
+fn render_challenges(scenario: &PageState) -> Html {
     html! {
         nav.challenges aria-label="Challenges" {
             ol {
@@ -73,7 +73,7 @@ fn render_challenges(scenario: &PageState) -> Markup {
     }
 }
 
-fn render_challenge(scenario: &PageState, challenge: &Challenge, run: &DesignRun, is_solved: bool) -> Markup {
+fn render_challenge(scenario: &PageState, challenge: &Challenge, run: &DesignRun, is_solved: bool) -> Html {
     let next = CHALLENGES.iter().skip_while(|other| other.name != challenge.name).nth(1);
     html! {
         section.challenge {

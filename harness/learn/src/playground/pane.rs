@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::Operation;
 use netsplit_core::judge::assessment::AnomalyClass;
 
@@ -20,7 +20,7 @@ use crate::report::layout::render_inline_code;
 use crate::report::{Report, formatting};
 
 /// Renders the design at `position` of the scenario. The player shows `period_ms`.
-pub(super) fn render(scenario: &PageState, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Markup {
+pub(super) fn render(scenario: &PageState, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Html {
     let Trial { case, results, .. } = &run.trial;
     let context = ReportContext::new(&Report::of_trial(&run.trial));
     let faults = ActiveFault::all(&context);
@@ -81,7 +81,7 @@ pub(super) fn render(scenario: &PageState, position: usize, run: &DesignRun, per
     }
 }
 
-fn render_instructions() -> Markup {
+fn render_instructions() -> Html {
     html! {
         p.about { "No request has been sent yet." }
         ol.instructions {
@@ -119,7 +119,7 @@ fn render_operation(
     context: &ReportContext<'_>,
     operation: &Operation<'_>,
     is_evidence: bool,
-) -> Markup {
+) -> Html {
     let invocation = operation.invocation;
     let request = wording::describe_request(operation.f(), &invocation.key, &invocation.value, scenario.is_ping_pong());
     let sent_ms = to_millis(invocation.time);

@@ -3,7 +3,7 @@
 //! The human-readable output is derived from the machine-readable table. One server can therefore be measured again
 //! while the other rows stay unchanged.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::escape;
 use netsplit_core::config::built_in::{BuiltInServer, Citation};
 use netsplit_report::table::{Row, Table, format_or_empty};
@@ -141,7 +141,7 @@ fn explain_anomaly(anomaly: &str) -> &'static str {
 }
 
 /// Renders the real-servers section of the comparison page, or nothing if no server was measured.
-pub(crate) fn render_html(table: &Table) -> Markup {
+pub(crate) fn render_html(table: &Table) -> Html {
     html! {
         @if !table.rows.is_empty() {
             h2 #servers { "Real servers" }
@@ -157,7 +157,7 @@ pub(crate) fn render_html(table: &Table) -> Markup {
 }
 
 impl ServerRow<'_> {
-    fn render_html_row(&self) -> Markup {
+    fn render_html_row(&self) -> Html {
         let cells =
             RESULT_HEADINGS.iter().zip(self.result_cells()).chain(costs::HEADINGS.iter().zip(self.cost_cells()));
         html! {

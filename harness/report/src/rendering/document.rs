@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::Markup;
+use maud::Html;
 
 use super::table::captioned::CaptionedTable;
 
@@ -69,7 +69,7 @@ pub(crate) enum Block {
     /// A table with a caption.
     Table(CaptionedTable),
     /// A figure and its caption. Only the HTML report shows figures, so an adjacent table must contain the same data.
-    Figure(Markup, String),
+    Figure(Html, String),
     /// A shell command.
     Command(String),
     /// The text and URL of an external link.
@@ -93,7 +93,7 @@ impl Block {
     }
 
     /// Returns a subsection with a chart, and with its data in a collapsed table.
-    pub(crate) fn chart(title: &str, chart: Markup, caption: String, table: CaptionedTable) -> Block {
+    pub(crate) fn chart(title: &str, chart: Html, caption: String, table: CaptionedTable) -> Block {
         let table = Block::collapsed_table(&format!("{title} as a table"), table);
         Block::Subsection(title.to_owned(), vec![Block::Figure(chart, caption), table])
     }

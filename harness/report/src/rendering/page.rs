@@ -1,7 +1,7 @@
 //! Renders the report as a single HTML file that loads no external resources. JavaScript is optional and adds
 //! interactive features.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::document::{Block, Chapter, LinkScope, Section, TextFragment, split_references};
 use super::figures::account;
@@ -37,7 +37,7 @@ pub(crate) fn html(context: &ReportContext<'_>) -> String {
 }
 
 /// Renders the figure of the account next to its cause, for another page.
-pub(crate) fn cause_html(context: &ReportContext<'_>) -> Option<Markup> {
+pub(crate) fn cause_html(context: &ReportContext<'_>) -> Option<Html> {
     let account = context.account()?;
     let cause = summary::lines(context, Some(&account)).into_iter().find(|line| !line.steps.is_empty())?;
     let sentences = SentenceStyle { names: ValueNames::new(context, &account), scope: LinkScope::default() };
@@ -50,7 +50,7 @@ pub(crate) fn cause_html(context: &ReportContext<'_>) -> Option<Markup> {
     })
 }
 
-fn header_html(context: &ReportContext<'_>, account: Option<&Account<'_>>, lead: Option<&str>) -> Markup {
+fn header_html(context: &ReportContext<'_>, account: Option<&Account<'_>>, lead: Option<&str>) -> Html {
     let (class, verdict) = headline::badge(context);
     let lines = summary::lines_for_file(context, account);
     let steps = lines.iter().map(|line| line.steps.as_slice()).find(|steps| !steps.is_empty()).unwrap_or_default();
@@ -94,14 +94,14 @@ struct SentenceStyle {
 }
 
 impl SentenceStyle {
-    fn line_html(&self, line: &SummaryLine) -> Markup {
+    fn line_html(&self, line: &SummaryLine) -> Html {
         html! {
             (self.html(&line.text))
             @if !line.steps.is_empty() { ol.cause { @for step in &line.steps { li { (self.html(&step.text)) } } } }
         }
     }
 
-    fn html(&self, text: &str) -> Markup {
+    fn html(&self, text: &str) -> Html {
         html! {
             @for part in self.names.split(text) {
                 @match part {
@@ -113,19 +113,19 @@ impl SentenceStyle {
     }
 }
 
-fn chapter_html(chapter: &Chapter) -> Markup {
+fn chapter_html(chapter: &Chapter) -> Html {
     let heading = html! { h2 id=(chapter.id) { (chapter.title) } };
     let sections = html! { @for section in &chapter.sections { (section_html(section)) } };
     collapsible(chapter.id, chapter.is_collapsed, &heading, &sections)
 }
 
-fn section_html(section: &Section) -> Markup {
+fn section_html(section: &Section) -> Html {
     let heading = html! { h3 id=(section.id) { (section.title) } };
     let blocks = blocks_html(&section.blocks, &LinkScope::default());
     collapsible(section.id, section.is_collapsed, &heading, &blocks)
 }
 
-fn collapsible(id: &str, is_collapsed: bool, heading: &Markup, body: &Markup) -> Markup {
+fn collapsible(id: &str, is_collapsed: bool, heading: &Html, body: &Html) -> Html {
     html! {
         section aria-labelledby=(id) {
             @if is_collapsed { details { summary { (heading) } (body) } } @else { (heading) (body) }
@@ -133,11 +133,11 @@ fn collapsible(id: &str, is_collapsed: bool, heading: &Markup, body: &Markup) ->
     }
 }
 
-fn blocks_html(blocks: &[Block], scope: &LinkScope) -> Markup {
+fn blocks_html(blocks: &[Block], scope: &LinkScope) -> Html {
     html! { @for block in blocks { (block_html(block, scope)) } }
 }
 
-fn block_html(block: &Block, scope: &LinkScope) -> Markup {
+fn block_html(block: &Block, scope: &LinkScope) -> Html {
     let with_links = |text: &str| link_operations(text, scope);
     html! {
         @match block {
@@ -163,7 +163,7 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
     }
 }
 
-fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
+fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Html {
     // On a phone, each operation is shown as a card whose lines are labeled with the column headings.
     let Table { head: headings, rows } = &table.cells;
     let uses_cards = table.row_attributes.iter().any(|row| row.operation.is_some());
@@ -191,7 +191,7 @@ fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
 }
 
 /// Like [`link_operations`], but renders text between backticks as code.
-fn render_with_code(text: &str, scope: &LinkScope) -> Markup {
+fn render_with_code(text: &str, scope: &LinkScope) -> Html {
     if text.matches('`').count() % 2 == 1 {
         return link_operations(text, scope);
     }
@@ -204,7 +204,7 @@ fn render_with_code(text: &str, scope: &LinkScope) -> Markup {
 
 /// Renders `text`, linking each reference to an operation in `scope` to its table row. With JavaScript, the link also
 /// leads to the timeline.
-fn link_operations(text: &str, scope: &LinkScope) -> Markup {
+fn link_operations(text: &str, scope: &LinkScope) -> Html {
     html! {
         @for fragment in split_references(text) {
             @match fragment {

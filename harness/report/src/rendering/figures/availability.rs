@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::axis::Axis;
 use super::rates::{Buckets, OUTCOME_CLASSES, count_outcomes, render_run_chart};
@@ -63,7 +63,7 @@ fn build_table(context: &ReportContext<'_>) -> CaptionedTable {
     table.truncated(MAX_ROWS)
 }
 
-fn render_chart(context: &ReportContext<'_>) -> Markup {
+fn render_chart(context: &ReportContext<'_>) -> Html {
     let axis = Axis::new(Duration::ZERO, context.end);
     let top = axis.plot_top(context);
     let nodes: Vec<&str> = context.results.stats.per_node.keys().take(MAX_NODES).map(String::as_str).collect();

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::facts::context::ReportContext;
 use crate::sentences::fault_text::FaultWindow;
@@ -113,7 +113,7 @@ impl Axis {
     }
 
     /// Renders labeled grid lines from `top` to `bottom`. Each break is labeled with the duration that it skips.
-    pub(crate) fn render_ticks(&self, top: u64, bottom: u64) -> Markup {
+    pub(crate) fn render_ticks(&self, top: u64, bottom: u64) -> Html {
         html! {
             @for tick in self.segments.iter().flat_map(Segment::ticks) {
                 line.grid x1=(tick.x) y1=(top) x2=(tick.x) y2=(bottom) {}
@@ -150,13 +150,13 @@ impl Axis {
     }
 
     /// Renders the line at which all faults have ended.
-    pub(crate) fn render_heal_line(&self, context: &ReportContext<'_>, bottom: u64) -> Markup {
+    pub(crate) fn render_heal_line(&self, context: &ReportContext<'_>, bottom: u64) -> Html {
         let x = self.x(context.heal_time());
         html! { line.heal x1=(x) y1="4" x2=(x) y2=(bottom) { title { "end of the main phase" } } }
     }
 
     /// Renders each fault as a band from `top` to `bottom`, with its label at the top.
-    pub(crate) fn render_bands(&self, context: &ReportContext<'_>, top: u64, bottom: u64) -> Markup {
+    pub(crate) fn render_bands(&self, context: &ReportContext<'_>, top: u64, bottom: u64) -> Html {
         html! {
             @for (from, to) in self.unlabeled_ranges(context) { rect.band x=(from) y=(top) width=((to - from).max(2)) height=(bottom - top) {} }
             @for band in self.layout_bands(context) {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_nemesis::{Fault, Skew, Step};
 
 use super::axis::Axis;
@@ -126,7 +126,7 @@ fn active_intervals(step: &Step, end_ms: u64) -> Vec<(u64, u64)> {
     step.active_intervals(end_ms)
 }
 
-fn render_chart(context: &ReportContext<'_>, skews: &SkewsByHost<'_>) -> Markup {
+fn render_chart(context: &ReportContext<'_>, skews: &SkewsByHost<'_>) -> Html {
     let axis = Axis::new(Duration::ZERO, context.end);
     let top = axis.plot_top(context);
     let visible_hosts: Vec<_> = skews.iter().take(MAX_HOSTS).collect();

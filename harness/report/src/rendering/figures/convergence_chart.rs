@@ -4,7 +4,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::axis::{Axis, LINE_HEIGHT};
 use super::rates::render_svg;
@@ -93,7 +93,7 @@ fn build_final_reads_table(context: &ReportContext<'_>, reads: &[FinalRead<'_>])
 }
 
 /// Renders the SVG chart with one lane for each node. Only one in `sample_interval` reads is plotted.
-fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_interval: usize) -> Markup {
+fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_interval: usize) -> Html {
     let axis = Axis::new(context.heal_time(), context.end);
     let nodes: Vec<_> = context.case.finale_nodes.iter().take(MAX_CHART_NODES).collect();
     let (top, bottom) = (8, 8 + LANE_HEIGHT * nodes.len() as u64);

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::Operation;
 
 use super::axis::{Axis, PLOT_LEFT, PLOT_RIGHT};
@@ -80,7 +80,7 @@ fn render_chart(
     buckets: &Buckets<'_, '_>,
     samples: &[Sample<'_>],
     sample_stride: usize,
-) -> Markup {
+) -> Html {
     let max_latency = samples.iter().map(|(_, latency)| *latency).max().unwrap_or_default();
     let decades = decade_count(max_latency);
     let axis = Axis::new(Duration::ZERO, context.end);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::Operation;
 use netsplit_core::plan::to_millis;
 
@@ -80,7 +80,7 @@ fn build_table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
     table
 }
 
-fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Markup {
+fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Html {
     let axis = Axis::new(Duration::ZERO, context.end);
     let bottom = axis.plot_top(context) + PLOT_HEIGHT;
     let max_count = buckets.operations_by_bucket.iter().map(Vec::len).max().unwrap_or(0).max(1) as u64;
@@ -114,8 +114,8 @@ pub(crate) fn render_run_chart(
     bottom: u64,
     id: &str,
     title: &str,
-    plot: &Markup,
-) -> Markup {
+    plot: &Html,
+) -> Html {
     let body = html! {
         (axis.render_bands(context, 4, bottom))
         (axis.render_ticks(4, bottom))
@@ -126,7 +126,7 @@ pub(crate) fn render_run_chart(
 }
 
 /// Wraps `content` in an SVG element with a title and a description.
-pub(super) fn render_svg(axis: &Axis, bottom: u64, id: &str, title: &str, content: &Markup) -> Markup {
+pub(super) fn render_svg(axis: &Axis, bottom: u64, id: &str, title: &str, content: &Html) -> Html {
     html! {
         svg viewBox={ "0 0 " (WIDTH) " " (bottom + 22) } role="img" aria-labelledby={ (id) "-title " (id) "-desc" } {
             title id={ (id) "-title" } { (title) }

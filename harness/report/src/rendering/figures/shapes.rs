@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::axis::{PLOT_LEFT, PLOT_RIGHT};
 use crate::sentences::formatting;
@@ -11,12 +11,12 @@ use crate::sentences::formatting;
 pub(super) const BADGE_SIZE: u64 = 18;
 
 /// Renders the number of a step of the cause, centered at a point.
-pub(super) fn render_badge(number: usize, x: u64, y: u64) -> Markup {
+pub(super) fn render_badge(number: usize, x: u64, y: u64) -> Html {
     html! { g.number { circle cx=(x) cy=(y) r="8" {} text x=(x) y=(y + 4) text-anchor="middle" { (number) } } }
 }
 
 /// Renders the name of a host, and the horizontal line of its lane.
-pub(super) fn render_host_lane(host: &str, label_y: u64, line_y: u64) -> Markup {
+pub(super) fn render_host_lane(host: &str, label_y: u64, line_y: u64) -> Html {
     html! {
         text.lanelabel x="4" y=(label_y) { (formatting::truncate_to(host, 12)) }
         line.lane x1=(PLOT_LEFT) y1=(line_y) x2=(PLOT_RIGHT) y2=(line_y) {}
@@ -24,7 +24,7 @@ pub(super) fn render_host_lane(host: &str, label_y: u64, line_y: u64) -> Markup 
 }
 
 /// Renders dots as a single SVG path. A path is about a tenth of the size of separate `circle` elements.
-pub(super) fn render_dots(class: &str, points: impl Iterator<Item = (u64, u64)>) -> Markup {
+pub(super) fn render_dots(class: &str, points: impl Iterator<Item = (u64, u64)>) -> Html {
     let mut path = String::new();
     for (x, y) in points {
         let _infallible = write!(path, "M{x} {y}h0");

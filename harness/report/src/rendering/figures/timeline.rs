@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::{Evidence, Operation, Value};
 
 use super::axis::{Axis, LINE_HEIGHT, LabelLayout, WIDTH, label_x, text_width};
@@ -229,7 +229,7 @@ fn render_lane(
     evidence: &Evidence,
     scope: &LinkScope,
     lane: &Lane<'_, '_>,
-) -> Markup {
+) -> Html {
     let bottom = lane.top + lane.height;
     let bar_top = bottom - BAR_HEIGHT - 5;
     html! {
@@ -258,7 +258,7 @@ fn render_lane(
 }
 
 /// Renders the numbers of the steps below `top`. Also returns their height.
-fn render_step_numbers(context: &ReportContext<'_>, axis: &Axis, steps: &[Step], top: u64) -> (Markup, u64) {
+fn render_step_numbers(context: &ReportContext<'_>, axis: &Axis, steps: &[Step], top: u64) -> (Html, u64) {
     let mut layout = LabelLayout::default();
     let badges = html! {
         @for (number, step) in (1..).zip(steps).filter(|(_, step)| step.at <= context.end) {
@@ -271,7 +271,7 @@ fn render_step_numbers(context: &ReportContext<'_>, axis: &Axis, steps: &[Step],
 }
 
 /// Connects a point in each operation of the order, as Porcupine does (Athalye, github.com/anishathalye/porcupine).
-fn render_legal_order(context: &ReportContext<'_>, axis: &Axis, lanes: &[Lane<'_, '_>], order: &LegalOrder) -> Markup {
+fn render_legal_order(context: &ReportContext<'_>, axis: &Axis, lanes: &[Lane<'_, '_>], order: &LegalOrder) -> Html {
     let mut points: Vec<(u64, u64)> = Vec::new();
     for operation in order.operations.iter().chain([&order.blocked]).filter_map(|index| context.operation(*index)) {
         let Some(lane) = lanes.iter().find(|lane| lane.process == operation.process()) else { continue };

@@ -3,7 +3,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use sha2::{Digest, Sha256};
 
 use crate::untrusted::escape_for_file;
@@ -29,9 +29,10 @@ pub struct Page<'a> {
 
 impl Page<'_> {
     /// Renders the page with the given `header` and `main` content. `class` is the CSS class of the `body` element.
-    pub fn render(&self, class: Option<&str>, header: &Markup, main: &Markup) -> String {
+    pub fn render(&self, class: Option<&str>, header: &Html, main: &Html) -> String {
         // `maud` escapes markup, but it lets control characters and bidi overrides through.
-        let [header, main] = [header, main].map(|markup| PreEscaped(escape_for_file(&markup.0)));
+        let [header, main] =
+            [header, main].map(|markup| Html::from_already_escaped(escape_for_file(&markup.clone().into_string())));
         let page = html! {
             (DOCTYPE)
             html lang="en" {
@@ -40,13 +41,13 @@ impl Page<'_> {
                     meta http-equiv="Content-Security-Policy" content=(content_security_policy(self.scripts, self.allows_forms));
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     title { (escape_for_file(self.title)) }
-                    style { @for style in [COLORS, FIGURE_STYLE, STYLE, self.style] { (PreEscaped(style)) } }
+                    style { @for style in [COLORS, FIGURE_STYLE, STYLE, self.style] { (Html::from_already_escaped(style.to_owned())) } }
                 }
                 body class=[class] {
                     header { (header) }
                     main { (main) }
                     p #said aria-live="polite" {}
-                    @for script in self.scripts { script { (PreEscaped(script)) } }
+                    @for script in self.scripts { script { (Html::from_already_escaped((*script).to_owned())) } }
                 }
             }
         };
@@ -55,7 +56,7 @@ impl Page<'_> {
 }
 
 /// Renders text written by netsplit, and wraps each span between backticks in a `code` element.
-pub fn render_inline_code(text: &str) -> Markup {
+pub fn render_inline_code(text: &str) -> Html {
     html! {
         @for (index, part) in text.split('`').enumerate() {
             @if index % 2 == 1 { code { (part) } } @else { (part) }

@@ -1,7 +1,7 @@
 //! Lists every order in which the counterexample's operations could have taken effect, and explains why each order is
 //! invalid. The reader can try the orders interactively.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use netsplit_checker::{Evidence, Operation};
 
 use crate::facts::account::operations::precedes;
@@ -105,7 +105,7 @@ fn permutations(count: usize) -> Vec<Vec<usize>> {
 }
 
 /// Renders the operations as a list that the reader can reorder. The list is hidden until the page's script shows it.
-fn render_order_picker(context: &ReportContext<'_>, operations: &[&Operation<'_>], orders: &[InvalidOrder]) -> Markup {
+fn render_order_picker(context: &ReportContext<'_>, operations: &[&Operation<'_>], orders: &[InvalidOrder]) -> Html {
     html! {
         div.orders hidden {
             ol {

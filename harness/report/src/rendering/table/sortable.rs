@@ -1,6 +1,6 @@
 //! Column definitions and HTML rendering for sortable tables.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// A column of a table whose rows have type `T`.
 pub struct Column<T: 'static> {
@@ -23,12 +23,12 @@ impl<T> Column<T> {
 }
 
 /// Renders the column headings.
-pub fn render_headings<T>(columns: &[Column<T>]) -> Markup {
+pub fn render_headings<T>(columns: &[Column<T>]) -> Html {
     html! { @for column in columns { th.words[column.key.is_none()] scope="col" title=(column.about) { (column.name) } } }
 }
 
 /// Renders the cells of a row. The first cell is the row's heading, and links to `link_url` if it is set.
-pub fn render_cells<T>(columns: &[Column<T>], row: &T, link_url: Option<&str>) -> Markup {
+pub fn render_cells<T>(columns: &[Column<T>], row: &T, link_url: Option<&str>) -> Html {
     html! {
         @for (index, column) in columns.iter().enumerate() {
             @if let (0, Some(link_url)) = (index, link_url) { th scope="row" { a href=(link_url) { ((column.text)(row)) } } }
@@ -39,6 +39,6 @@ pub fn render_cells<T>(columns: &[Column<T>], row: &T, link_url: Option<&str>) -
 }
 
 /// Renders the column descriptions as a list, for readers who cannot hover over a heading.
-pub fn render_legend<T>(columns: &[Column<T>]) -> Markup {
+pub fn render_legend<T>(columns: &[Column<T>]) -> Html {
     html! { dl { @for column in columns { dt { (column.name) } dd { (column.about) } } } }
 }

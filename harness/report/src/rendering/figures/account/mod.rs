@@ -14,7 +14,7 @@ mod rows;
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use super::shapes::{BADGE_SIZE, arrowhead, cross, render_badge};
 use crate::facts::account::Account;
@@ -61,7 +61,7 @@ impl Figure {
     }
 
     /// Renders an SVG element, which needs the style sheet of a page.
-    pub(crate) fn svg(&self) -> Markup {
+    pub(crate) fn svg(&self) -> Html {
         let view_box = format!("0 0 {} {}", self.diagram.width, self.rows.bottom + PADDING);
         html! { svg.account viewBox=(view_box) role="img" aria-label=(self.caption) { (render(&self.diagram, &self.rows)) } }
     }
@@ -71,12 +71,12 @@ impl Figure {
         let [width, height] = [self.diagram.width, self.rows.bottom].map(|length| length + 2 * PADDING);
         let file = html! {
             svg.account xmlns="http://www.w3.org/2000/svg" width=(width) height=(height) viewBox=(format!("0 0 {width} {height}")) {
-                style { (PreEscaped(COLORS)) (PreEscaped(FIGURE_STYLE)) }
+                style { @for style in [COLORS, FIGURE_STYLE] { (Html::from_already_escaped_const(style)) } }
                 rect.paper width=(width) height=(height) rx=(PADDING) {}
                 g transform=(format!("translate({PADDING} {PADDING})")) { (render(&self.diagram, &self.rows)) }
             }
         };
-        escape_for_file(&file.0) + "\n"
+        escape_for_file(&file.into_string()) + "\n"
     }
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn render_with_caption(
     account: &Account<'_>,
     names: &ValueNames,
     steps: &[Step],
-) -> Markup {
+) -> Html {
     let figure = Figure::new(context, account, names, steps);
     html! {
         figure {
@@ -101,11 +101,11 @@ pub(crate) fn render_with_caption(
 }
 
 /// Renders the name of a value in its color.
-pub(crate) fn render_chip(named: &NamedValue) -> Markup {
+pub(crate) fn render_chip(named: &NamedValue) -> Html {
     html! { span class=(format!("chip hue{}", named.position)) title=(truncate(&named.value)) { (named.name) } }
 }
 
-fn render(diagram: &Diagram, rows: &Rows) -> Markup {
+fn render(diagram: &Diagram, rows: &Rows) -> Html {
     html! {
         @for Column { name, x, .. } in &diagram.columns {
             text.name x=(x) y="14" text-anchor="middle" { (name) }
@@ -121,7 +121,7 @@ fn render(diagram: &Diagram, rows: &Rows) -> Markup {
 }
 
 /// Renders the numbers of the steps, each with its time and a line to its host.
-fn render_margin(diagram: &Diagram, rows: &Rows) -> Markup {
+fn render_margin(diagram: &Diagram, rows: &Rows) -> Html {
     let mut labeled_times = BTreeSet::new();
     html! {
         @for (number, step) in (1..).zip(&diagram.numbers) {
@@ -136,7 +136,7 @@ fn render_margin(diagram: &Diagram, rows: &Rows) -> Markup {
     }
 }
 
-fn render_strip(rows: &Rows, strip: &Strip) -> Markup {
+fn render_strip(rows: &Rows, strip: &Strip) -> Html {
     let (_, phase) = strip.moments.start;
     let top = if phase == Phase::Send { rows.bottom_of(strip.moments.start) } else { rows.top_of(strip.moments.start) };
     let height = rows.top_of(strip.moments.end).saturating_sub(top).max(2);
@@ -144,7 +144,7 @@ fn render_strip(rows: &Rows, strip: &Strip) -> Markup {
 }
 
 /// Renders a partition as a zigzag line.
-fn render_cut(rows: &Rows, cut: &Cut) -> Markup {
+fn render_cut(rows: &Rows, cut: &Cut) -> Html {
     let [top, bottom] = [cut.moments.start, cut.moments.end].map(|moment| rows.top_of(moment));
     let [top, bottom] =
         if cut.moments.is_empty() { [top + 10, rows.bottom_of(cut.moments.end) + 14] } else { [top, bottom] };
@@ -152,7 +152,7 @@ fn render_cut(rows: &Rows, cut: &Cut) -> Markup {
     html! { path.cut d=(format!("M{} {top}{teeth}", cut.x - 3)) {} }
 }
 
-fn render_label(rows: &Rows, label: &Label) -> Markup {
+fn render_label(rows: &Rows, label: &Label) -> Html {
     // An arrow starts at the bottom of its row, and a bar at the top.
     let top = match label.moment {
         (_, Phase::Send) => rows.bottom_of(label.moment) - LINE_HEIGHT - label.offset,
@@ -167,7 +167,7 @@ fn render_label(rows: &Rows, label: &Label) -> Markup {
 }
 
 /// Renders a message. It ends at the line of a partition, or waits there until the partition heals.
-fn render_arrow(rows: &Rows, arrow: &Arrow) -> Markup {
+fn render_arrow(rows: &Rows, arrow: &Arrow) -> Html {
     let start = [arrow.from_x, rows.bottom_of(arrow.sent)];
     let stop_x = arrow.cut.as_ref().map_or(arrow.from_x.midpoint(arrow.to_x), |cut| cut.x);
     let cut_top = arrow.cut.as_ref().map_or(0, |cut| rows.bottom_of(cut.moments.start));
