@@ -37,7 +37,6 @@ pub(crate) fn new_error(search_text: &str, reason: impl Into<String>) -> Validat
 pub(crate) struct RunContext<'a> {
     pub(crate) nodes: &'a [String],
     pub(crate) seed: u64,
-    pub(crate) plan_format: u32,
     /// The path at which programs see the config file's directory.
     pub(crate) config_dir: &'a Path,
 }

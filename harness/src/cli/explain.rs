@@ -89,7 +89,7 @@ pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial> {
     let (recording, mut results) = if path.is_dir() { load_run_dir(path, replay)? } else { replay()? };
     if !path.is_dir() && results.digest != capsule.digest && capsule.bug.is_none() {
         let command = Launcher::current().command("replay");
-        warn(&format!("warning: this run differs from its capsule; use `{command}` to see the first difference"));
+        warn(&format!("warning: this run differs from its capsule; use `{command}` to compare them"));
     }
     if let Some(signature) = netsplit_core::regressions::recorded_signature(&capsule_path, &capsule) {
         results.put_first(&signature);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_core::capsule::{LOG_FILE, Provenance};
+use netsplit_core::capsule::{Capsule, LOG_FILE};
 use netsplit_core::recording::Recording;
 use netsplit_core::recording::transcript::Difference;
 use netsplit_input::untrusted::{self, escape_for_file};
@@ -14,21 +14,21 @@ const MAX_LOG_BYTES: u64 = 256 << 20;
 
 /// Compares the message contents and the program output of a replay with the capsule at `path`. A capsule without a
 /// content digest matches every replay.
-pub(super) fn verify_contents(path: &Path, replay: &Recording) -> Result<()> {
-    if Provenance::read(path).is_none_or(|provenance| provenance.contents.compare(replay).is_ok()) {
+pub(super) fn verify_contents(path: &Path, capsule: &Capsule, replay: &Recording) -> Result<()> {
+    if capsule.provenance.as_ref().is_none_or(|provenance| provenance.contents.compare(replay).is_ok()) {
         return Ok(());
     }
     Err(CliError::internal(format!(
         "the replay differs from the recorded run: the client operations and the timing match, but the contents of \
          messages or the output of programs differ{}",
-        describe_causes(path, replay)
+        describe_causes(path, capsule, replay)
     )))
 }
 
 /// Returns lines that describe where the contents of a replay first differ, and how this machine differs from the
 /// machine that recorded the capsule at `path`. Each line starts with a line break.
-pub(super) fn describe_causes(path: &Path, replay: &Recording) -> String {
-    let Some(provenance) = Provenance::read(path) else { return String::new() };
+pub(super) fn describe_causes(path: &Path, capsule: &Capsule, replay: &Recording) -> String {
+    let Some(provenance) = &capsule.provenance else { return String::new() };
     let mut lines = Vec::new();
     if let Err(Some(difference)) = provenance.contents.compare(replay) {
         lines.push(format!("\nThe contents first differ {difference}."));

@@ -13,7 +13,7 @@ use super::arguments::{JobsArgument, OpenArgument};
 use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
 use super::output::{self, print_info, print_verbatim};
 use super::replay::{
-    ProgramConsent, engine_mismatch_message, matches_capsule, require_replayable, rerun, verify_replay,
+    ProgramConsent, describe_revision, matches_capsule, require_replayable, rerun, verify_replay,
 };
 use super::shrink_progress::with_progress;
 use super::summary::print_summary;
@@ -62,7 +62,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let started_at = now();
     let (capsule, trial) = with_progress("replaying the original run", |_| rerun(&path, registry))?;
     match verify_replay(&path, &capsule, &trial) {
-        Err(_) if capsule.has_different_engine_version() => print_info(&engine_mismatch_message(&capsule, &trial)),
+        Err(_) if capsule.is_from_other_revision() => print_info(describe_revision(matches_capsule(&trial, &capsule))),
         // A regression test runs the current config, so it need not match its recording.
         Err(_) if capsule.bug.is_some() => {}
         // Shrinking depends only on the history and the timing, not on the contents of messages and logs.
@@ -75,8 +75,13 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8> {
         recorded_signature.filter(|recorded| signatures.contains(recorded)).or(signatures.into_iter().next())
     else {
         let verdict = trial.results.overall.label();
+        let advice = if capsule.verdict.is_failure() {
+            "`replay` looks for the recorded failure in variations of the run"
+        } else {
+            "pass a failing run"
+        };
         return Err(CliError::usage(format!(
-            "{}: the run is {verdict}, so there is no failure to shrink; pass a failing run",
+            "{}: the run is {verdict}, so there is no failure to shrink; {advice}",
             path.display()
         )));
     };

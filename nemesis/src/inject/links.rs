@@ -39,9 +39,7 @@ impl Links {
         Links { base_latencies_ms, partition_states: BTreeMap::new(), extra_delays_ms: BTreeMap::new() }
     }
 
-    /// Updates the link between `host_a` and `host_b` to match `state`. Returns `true` if this update healed a
-    /// partition that was dropping messages.
-    pub(super) fn apply_state(&mut self, sim: &Sim<'_>, state: &FaultState, host_a: &str, host_b: &str) -> bool {
+    /// Updates the link between `host_a` and `host_b` to match `state`.    pub(super) fn apply_state(&mut self, sim: &Sim<'_>, state: &FaultState, host_a: &str, host_b: &str) {
         let link = link_key(host_a, host_b);
         let partition_state = state.partition_state(&link.0, &link.1);
         let previous_state = self.partition_states.insert(link.clone(), partition_state).unwrap_or_default();
@@ -52,11 +50,6 @@ impl Links {
         if self.extra_delays_ms.insert(link.clone(), delay_ms).unwrap_or_default() != delay_ms {
             self.set_delay(sim, &link, delay_ms);
         }
-        let is_dropping = |kind: &Option<CutKind>| *kind == Some(CutKind::Drop);
-        previous_state
-            .iter()
-            .zip(&partition_state)
-            .any(|(previous, current)| is_dropping(previous) && !is_dropping(current))
     }
 
     /// Replaces the base latency of a link, for the messages that are sent from now on.

@@ -91,9 +91,6 @@ pub trait Machines {
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
         self.machine(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
     }
-    /// Called when a partition that dropped messages between the two hosts heals. A connection of turmoil's own
-    /// TCP does not survive it.
-    fn reconnected(&mut self, _host_a: &str, _host_b: &str) {}
     /// Called when the bandwidth limit from one host to another is lifted. Queued messages are sent now, with `_delay`
     /// of extra latency.
     fn widened(&mut self, _from: &str, _to: &str, _delay: Duration) {}

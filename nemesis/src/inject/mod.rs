@@ -247,9 +247,7 @@ impl<M: Machines> Injector<M> {
     fn update_affected_links_and_hosts(&mut self, sim: &Sim<'_>, active_fault: &ActiveFault) {
         let all_hosts = self.cluster.hosts_with_clients();
         for (host_a, host_b) in active_fault.affected_links(&all_hosts) {
-            if self.links.apply_state(sim, &self.state, &host_a, &host_b) {
-                self.machines.reconnected(&host_a, &host_b);
-            }
+            self.links.apply_state(sim, &self.state, &host_a, &host_b);
             for (from, to) in [(&host_a, &host_b), (&host_b, &host_a)] {
                 let (delivery_state, delay) = self.state.packet_delivery(from, to);
                 self.machines.link_conditions().set_link_state(from, to, delivery_state, delay);

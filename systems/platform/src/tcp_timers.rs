@@ -1,6 +1,5 @@
 //! The timers of TCP, for real programs and for simulated sockets. They follow RFC 6298, with the defaults of Linux.
 
-mod legacy;
 
 use std::time::Duration;
 
@@ -16,27 +15,15 @@ const MAX_RTO: Duration = Duration::from_mins(2);
 /// The time after which an established connection fails if its data is not acknowledged. See `tcp_retries2` in `tcp(7)`.
 pub const ACK_TIMEOUT: Duration = Duration::from_millis(924_600);
 
-/// The timers of a connection attempt. By default, the SYN is sent again at 1, 2, 3, 4, 5, 7, 11, 19, 35 and 67 seconds.
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct SynTimers {
-    /// The number of retransmissions that do not double the RTO. See `tcp_syn_linear_timeouts` in Linux's `ip-sysctl`.
-    linear_count: u32,
-    /// The time after which the attempt fails. See `tcp_syn_retries` in `tcp(7)`.
-    pub timeout: Duration,
-}
+/// The time after which a connection attempt fails. See `tcp_syn_retries` in `tcp(7)`.
+pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(131);
 
-impl Default for SynTimers {
-    fn default() -> SynTimers {
-        SynTimers { linear_count: 4, timeout: Duration::from_secs(131) }
-    }
-}
+/// The number of retransmissions of a SYN that do not double the RTO. See `tcp_syn_linear_timeouts` in Linux's `ip-sysctl`.
+const LINEAR_SYN_RETRIES: u32 = 4;
 
-impl SynTimers {
-    /// Like [`backoff`], for a SYN.
-    pub fn backoff(self, retry_count: u32) -> Duration {
-        backoff(HANDSHAKE_RTO, retry_count.saturating_sub(self.linear_count))
-    }
+/// Like [`backoff`], for a SYN, which is sent again at 1, 2, 3, 4, 5, 7, 11, 19, 35 and 67 seconds.
+pub fn syn_backoff(retry_count: u32) -> Duration {
+    backoff(HANDSHAKE_RTO, retry_count.saturating_sub(LINEAR_SYN_RETRIES))
 }
 
 /// Returns the time until the next retransmission of a segment that has already been retransmitted `retry_count` times.

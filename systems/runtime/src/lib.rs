@@ -27,8 +27,6 @@
 #[doc(hidden)]
 pub mod annotations;
 #[doc(hidden)]
-pub mod behavior;
-#[doc(hidden)]
 pub mod catalog;
 #[doc(hidden)]
 pub mod causes;

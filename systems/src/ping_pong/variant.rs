@@ -1,7 +1,6 @@
 //! The settings in which the variants of `ping-pong` differ, and the start of a node.
 
 use axum::middleware::from_fn;
-use netsplit_runtime::behavior::Behavior;
 use rand::RngExt;
 
 use super::consumer::Consumer;
@@ -41,10 +40,7 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
         spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
         spawn(pinger.clone().handle_membership_events(events));
 
-        let mut router = api::router(pinger.clone());
-        if node.net.has(Behavior::PingsOutliveClients) {
-            router = router.layer(from_fn(api::outlive_client));
-        }
+        let router = api::router(pinger.clone()).layer(from_fn(api::outlive_client));
         serve(&node, router, async move |from, request| pinger.handle_request(from, request).await).await
     })
 }

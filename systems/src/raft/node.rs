@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use axum::Router;
 use netsplit_runtime::annotations::storage::Place;
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::{sometimes, threshold};
 use serde::{Deserialize, Serialize};
@@ -134,7 +133,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             recovered_state,
             parameters::election_timeout(&node),
         )
-        .with_reads(if parameters::delays_commit_index(&node) { ReadKind::Log } else { read_kind });
+        .with_reads(read_kind);
         if is_first_start && parameters::yields_first_election(&node) {
             raft.election_deadline += 2 * raft.election_timeout.minimum();
         }
@@ -161,7 +160,6 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             reported_role: None,
             incarnation,
             applied_index: 0,
-            takes_snapshots: node.net.has(Behavior::RaftSnapshots),
             snapshot_interval: threshold!(&node, "snapshot-entries", usual = SNAPSHOT_INTERVAL, small = 5) as u64,
             max_batch_events: threshold!(&node, "batch-events", usual = 256, small = 8),
             state_machine,
@@ -239,7 +237,6 @@ struct Replica {
     incarnation: u64,
     /// The highest log index that has been applied to the state machine.
     applied_index: u64,
-    takes_snapshots: bool,
     snapshot_interval: u64,
     /// The maximum number of events that are handled in one batch.
     max_batch_events: usize,
@@ -452,7 +449,7 @@ impl Replica {
         let interval = self.raft.log.snapshot().entries_until_next(self.snapshot_interval);
         // A buggy variant can lose entries that it has applied.
         let due_indexes = self.raft.log.compacted_index() + interval..=self.raft.log.last_position().index;
-        if !self.takes_snapshots || !due_indexes.contains(&self.applied_index) {
+        if !due_indexes.contains(&self.applied_index) {
             return Ok(());
         }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_runtime::system::parameters::{
-    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION, Value, Weakness,
+    Consequences, Design, Domain, Parameter, Parameters, REGION, Value, Weakness,
 };
 
 use super::RAFT;
@@ -132,9 +132,4 @@ pub(super) fn election_timeout(node: &Node) -> ElectionTimeout {
 /// that the parameters name.
 pub(super) fn yields_first_election(node: &Node) -> bool {
     node.parameters().get(&REGION).is_some() && node.all_nodes()[0] != node.id
-}
-
-/// Returns whether followers that serve reads learn of a commit only with the next entry or heartbeat.
-pub(super) fn delays_commit_index(node: &Node) -> bool {
-    node.parameters().0.contains(&BATCHED_REPLICATION)
 }

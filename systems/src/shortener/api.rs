@@ -9,7 +9,6 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response, Result};
 use axum::routing::{get, post};
 use axum::{Form, Router};
-use netsplit_runtime::net::http::legacy::WasUnavailable;
 use serde::Deserialize;
 
 use super::headers::has_cache_directive;
@@ -167,7 +166,6 @@ async fn follow_link(
     {
         tracing::debug!("redirects although the click may not be counted: {error}");
         response.headers_mut().insert(EFFECT_HEADER, HeaderValue::from_static("unknown"));
-        response.extensions_mut().insert(WasUnavailable(error));
     }
     Ok(response)
 }

@@ -9,7 +9,6 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response, Result};
-use netsplit_runtime::net::http::legacy::WasUntagged;
 
 use super::WriteResult;
 use super::api::{MAX_CAS_ATTEMPTS, contention_error};
@@ -38,7 +37,6 @@ pub(super) fn with_tag(response: impl IntoResponse, tag: &str) -> Response {
     let mut response = response.into_response();
     if let Ok(quoted_tag) = HeaderValue::try_from(format!("\"{tag}\"")) {
         response.headers_mut().insert(header::ETAG, quoted_tag);
-        response.extensions_mut().insert(WasUntagged);
     }
     response
 }

@@ -12,7 +12,6 @@ use std::time::Duration;
 use ::redis::aio::MultiplexedConnection;
 use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnectionInfo, RedisError};
 use futures::FutureExt;
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::causes::{Parents, StreamCauses};
 use netsplit_runtime::sometimes;
 
@@ -30,7 +29,6 @@ pub(crate) struct Pool {
     net: Net,
     idle_connections: Arc<Mutex<Vec<Connection>>>,
     timeout: Duration,
-    discards_closed: bool,
 }
 
 /// An open connection to Redis.
@@ -48,15 +46,12 @@ pub(crate) struct PooledConnection<'p> {
 
 impl Pool {
     pub(crate) fn new(node: &Node, timeout: Duration) -> Pool {
-        let discards_closed = node.net.has(Behavior::DiscardedConnections);
-        Pool { net: node.net.clone(), idle_connections: Arc::default(), timeout, discards_closed }
+        Pool { net: node.net.clone(), idle_connections: Arc::default(), timeout }
     }
 
     /// Takes an idle connection or opens a new connection. An error means that nothing was sent.
     pub(crate) async fn acquire(&self) -> Result<PooledConnection<'_>, Unavailable> {
-        if self.discards_closed {
-            self.idle_connections.lock().retain(|connection| !connection.is_closed.load(Ordering::Relaxed));
-        }
+        self.idle_connections.lock().retain(|connection| !connection.is_closed.load(Ordering::Relaxed));
 
         let idle_connection = self.idle_connections.lock().pop();
         let connection = match idle_connection {
@@ -97,7 +92,7 @@ impl Pool {
 
     /// A host that loses power closes no connection. The first reset then shows that the idle connections are dead too.
     fn handle_error(&self, error: &RedisError) -> Unavailable {
-        if self.discards_closed && error.is_connection_dropped() {
+        if error.is_connection_dropped() {
             sometimes!("a broken connection empties the pool");
             self.idle_connections.lock().clear();
         }

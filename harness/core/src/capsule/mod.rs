@@ -2,6 +2,7 @@
 //! written atomically.
 
 mod bug;
+pub mod migration;
 mod provenance;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,10 +11,9 @@ use std::{fs, io};
 
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
-use netsplit_runtime::behavior::LATEST_FORMAT;
 use serde::{Deserialize, Serialize};
 
-use self::provenance::{CapsuleFile, StoredCapsule};
+use self::migration::READABLE_FORMATS;
 use crate::config::{ProgramCluster, ProgramDigests, plugin};
 use crate::deployment::Slot;
 use crate::judge::{Overall, Results};
@@ -24,7 +24,7 @@ pub use crate::output_dir::latest::{resolve_latest, update_latest_link};
 pub use crate::output_dir::write_atomically;
 use crate::output_dir::{self, Claim, Conflict};
 use crate::plan::case::Case;
-use crate::plan::{BadConfig, FORMAT, Plan};
+use crate::plan::{BadConfig, Plan};
 use crate::recording::Recording;
 pub use crate::recording::{digest, transcript};
 use crate::registry::Registry;
@@ -37,9 +37,9 @@ pub use provenance::Provenance;
 /// The value of the `what` field, which identifies a file as a capsule.
 const FILE_TYPE_MARKER: &str = "netsplit capsule";
 
-/// The version of the Linux interface that the engine exposes to real programs. Different engine versions may produce
-/// different runs for the same plan.
-const ENGINE_VERSION: u32 = 5;
+/// The revision of the simulator, which includes the example systems, the engine for real programs and the checkers.
+/// Increment it with every change that can give a stored plan another digest or another verdict.
+const SIMULATOR_REVISION: u32 = 6;
 
 /// The maximum size of a capsule file, in bytes. An hour at the default rate takes about 45 MiB.
 const MAX_CAPSULE_BYTES: u64 = 256 << 20;
@@ -52,7 +52,7 @@ const MAX_NEMESIS_NAME_CHARS: usize = 100;
 
 /// A replay file. It contains a plan, and the verdict and digest that running the plan must produce.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "StoredCapsule")]
+#[serde(deny_unknown_fields, expecting = "a netsplit capsule")]
 pub struct Capsule {
     /// The file type marker, which is always `"netsplit capsule"`.
     pub what: String,
@@ -68,21 +68,21 @@ pub struct Capsule {
     /// relative to the config file's directory.
     #[serde(default, skip_serializing_if = "ProgramDigests::is_empty")]
     pub files: ProgramDigests,
-    /// The version of the engine that ran the programs (see [`ENGINE_VERSION`]). A missing value means version 1.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub engine: Option<u32>,
+    /// The revision of the simulator that recorded the verdict and the digest, or 0 if the capsule names none.
+    #[serde(default, alias = "engine")]
+    pub simulator: u32,
     /// The verdict of the run.
     pub verdict: Overall,
     /// The digest of the run.
     pub digest: String,
     /// The bug that this capsule reproduces, if it is a regression test. Only `--keep` and `--renew` write this field.
-    ///
-    /// netsplit 0.1.0 can read all other capsules. It rejects a capsule with this field, which is intended because it
-    /// would only compare the digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bug: Option<Bug>,
     /// The plan to execute.
     pub plan: Plan,
+    /// The contents of a run of real programs, and the machine that ran it. A regression test has no provenance.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provenance: Option<Provenance>,
 }
 
 /// Connects the capsules of real programs to the files of this machine.
@@ -114,13 +114,15 @@ pub enum CapsuleError {
     NotOurs,
     /// The capsule uses a format that this version of netsplit does not support.
     #[error(
-        "the capsule uses format {format}, but this version of netsplit supports only formats {FORMAT} to {LATEST_FORMAT}; \
+        "the capsule uses format {format}, but this version of netsplit supports only formats {} to {}; \
          replay it with {}, or run the seed again with `netsplit run`",
+        READABLE_FORMATS.start(),
+        READABLE_FORMATS.end(),
         writer(version)
     )]
     Format {
         /// The format version of the capsule's plan.
-        format: u64,
+        format: u32,
         /// The version of netsplit that wrote the capsule.
         version: String,
     },
@@ -161,7 +163,7 @@ struct Header {
 
 #[derive(Deserialize)]
 struct PlanHeader {
-    format: Option<u64>,
+    format: Option<u32>,
     system: Option<String>,
     workload: Option<String>,
 }
@@ -189,19 +191,19 @@ impl Capsule {
             redis_version,
             programs: deployment.without_secret_files(deployment.get(ProgramCluster::program_digests)),
             files: ProgramDigests::new(),
-            engine: deployment.get(|_| Some(ENGINE_VERSION)),
+            simulator: SIMULATOR_REVISION,
             verdict: results.overall,
             digest: results.digest.clone(),
             bug: None,
             plan: plan.clone(),
+            provenance: None,
         }
     }
 
-    /// Returns whether the capsule's programs ran on a different engine version. If so, a replay may legitimately
-    /// differ from the recorded run.
-    #[doc(hidden)]
-    pub fn has_different_engine_version(&self) -> bool {
-        self.plan.deployment().has(|_| self.engine != Some(ENGINE_VERSION))
+    /// Returns whether another revision of the simulator recorded the capsule. Only the same revision must reproduce its
+    /// digest and its verdict.
+    pub fn is_from_other_revision(&self) -> bool {
+        self.simulator != SIMULATOR_REVISION
     }
 
     /// Adds the hashes of the host files that the run's programs read.
@@ -214,7 +216,8 @@ impl Capsule {
         Capsule { files: CHECKOUT.get().file_digests(&self.plan, &recording.files_read), ..self }
     }
 
-    /// Reads a capsule. The file may be untrusted, so sizes and names are validated before anything runs.
+    /// Reads a capsule. The file may be untrusted, so sizes and names are validated before anything runs. A plan of an
+    /// earlier format is [converted](migration).
     ///
     /// If the project is not at its recorded path, the plan is updated to refer to a checkout near the capsule or the
     /// working directory.
@@ -234,17 +237,17 @@ impl Capsule {
         if let Some(format) = header
             .plan
             .and_then(|plan| plan.format)
-            .filter(|format| !(u64::from(FORMAT)..=u64::from(LATEST_FORMAT)).contains(format))
+            .filter(|format| !READABLE_FORMATS.contains(format))
         {
             let version = header.netsplit.map_or("(unknown version)".into(), |version| sanitize(&version, 32));
             return Err(CapsuleError::Format { format, version });
         }
-        let mut stored: StoredCapsule = serde_json::from_slice(&bytes)?;
-        let search_paths = stored.provenance.take().map(|provenance| provenance.search_paths);
-        let mut capsule = Capsule::from(stored);
+        let mut capsule: Capsule = serde_json::from_slice(&bytes)?;
+        migration::upgrade(&mut capsule);
         capsule.validate_printed_fields()?;
         if let Some(checkout) = CHECKOUT.for_programs(capsule.plan.deployment()) {
-            checkout.restore(&mut capsule, path, search_paths.unwrap_or_default());
+            let search_paths = capsule.provenance.as_ref().map_or_default(|provenance| provenance.search_paths.clone());
+            checkout.restore(&mut capsule, path, search_paths);
         }
         let case = Case::from_plan(capsule.plan.clone(), registry)?;
         Ok((capsule, case))
@@ -343,8 +346,9 @@ pub(crate) fn serialize_files(
         let mut bytes = Vec::new();
         formats::write(format, history, &mut bytes).map(|()| bytes)
     };
+    let provenance = capsule.plan.deployment().has_programs().then(|| Provenance::new(recording));
     let mut files = vec![
-        ("capsule.json", untrusted::pretty_json(&CapsuleFile::new(&capsule.to_stored(), recording)).into_bytes()),
+        ("capsule.json", untrusted::pretty_json(&Capsule { provenance, ..capsule.to_stored() }).into_bytes()),
         ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", serialize_history(Format::Jsonl)?),
         ("history.csv", serialize_history(Format::Csv)?),

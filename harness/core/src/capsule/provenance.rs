@@ -1,24 +1,15 @@
 //! The part of a capsule that describes the contents of a run of real programs and the recording machine. A replay uses
 //! this data to compare contents, and to name the likely cause of a difference.
-//!
-//! The data is stored under the capsule's `provenance` key. It is not a field of [`Capsule`], because that struct's
-//! fields are a stable API.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
 
-use netsplit_runtime::behavior::Behavior;
 use serde::{Deserialize, Serialize};
 
-use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
-use crate::config::ProgramDigests;
 use crate::config::plugin::program_support;
-use crate::judge::Overall;
-use crate::plan::Plan;
 use crate::recording::Recording;
 use crate::recording::content_digest::ContentDigest;
-use crate::untrusted::{self, sanitize};
+use crate::untrusted::sanitize;
 
 /// The prefixes of the flags in `/proc/cpuinfo` that name instructions which programs can use.
 const CPU_FEATURE_PREFIXES: [&str; 21] = [
@@ -51,61 +42,14 @@ struct Host {
     fixed_addresses: bool,
 }
 
-/// A capsule in the form in which it is written.
-#[derive(Serialize)]
-pub(super) struct CapsuleFile<'a> {
-    #[serde(flatten)]
-    capsule: &'a Capsule,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    provenance: Option<Provenance>,
-}
-
-/// A capsule in the form in which it is read. See [`Capsule`] for the fields.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a netsplit capsule")]
-pub(super) struct StoredCapsule {
-    what: String,
-    netsplit: String,
-    redis_version: Option<String>,
-    #[serde(default)]
-    programs: ProgramDigests,
-    #[serde(default)]
-    files: ProgramDigests,
-    engine: Option<u32>,
-    verdict: Overall,
-    digest: String,
-    bug: Option<Bug>,
-    plan: Plan,
-    pub(super) provenance: Option<Provenance>,
-}
-
-impl From<StoredCapsule> for Capsule {
-    fn from(stored: StoredCapsule) -> Capsule {
-        let StoredCapsule {
-            what, netsplit, redis_version, programs, files, engine, verdict, digest, bug, plan, ..
-        } = stored;
-        Capsule { what, netsplit, redis_version, programs, files, engine, verdict, digest, bug, plan }
-    }
-}
-
-impl<'a> CapsuleFile<'a> {
-    /// Adds the provenance of a run to its capsule, unless the plan has a format that older versions can read.
-    pub(super) fn new(capsule: &'a Capsule, recording: &Recording) -> CapsuleFile<'a> {
-        let provenance = (capsule.plan.has(Behavior::Provenance) && capsule.engine.is_some()).then(|| Provenance {
+impl Provenance {
+    /// Describes a run that this machine has recorded.
+    pub(super) fn new(recording: &Recording) -> Provenance {
+        Provenance {
             contents: ContentDigest::new(recording),
             host: Host::current(),
             search_paths: recording.contents.annotations.search_paths.clone(),
-        });
-        CapsuleFile { capsule, provenance }
-    }
-}
-
-impl Provenance {
-    /// Reads the provenance of the capsule at `path`. Returns `None` if the capsule has no provenance or is unreadable.
-    pub fn read(path: &Path) -> Option<Provenance> {
-        let bytes = untrusted::strip_bom(untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
-        let stored: StoredCapsule = serde_json::from_slice(&bytes).ok()?;
-        stored.provenance.filter(|_| Behavior::Provenance.is_in(stored.plan.format))
+        }
     }
 
     /// Describes each way in which this machine differs from the machine that recorded the run. The texts are safe to

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use netsplit_nemesis::Step;
-use netsplit_runtime::behavior::Behavior;
 
 use super::{NODE_KINDS, NodeKind, RustNodes};
 use crate::config::application::Application;
@@ -61,11 +60,6 @@ impl<'c> Deployment<'c> {
     /// Returns the config of `name`, if it is a variant of the same built-in server.
     pub(crate) fn variant(self, name: &str) -> Option<ProgramCluster> {
         self.0?.variant(name)
-    }
-
-    /// Returns the change that gave such nodes the TCP of Linux.
-    pub(crate) fn kernel_behavior(self) -> Behavior {
-        if self.has_programs() { Behavior::ProgramKernels } else { Behavior::Kernels }
     }
 
     /// Returns whether the clients of `workload` perform the actions of a config.

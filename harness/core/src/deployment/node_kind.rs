@@ -88,8 +88,6 @@ pub struct ClientRun<'p> {
     pub setup: &'p [Op],
     /// The time at which the main phase starts.
     pub start_time: Duration,
-    /// The format of the plan.
-    pub plan_format: u32,
     /// The number of scripts.
     pub client_count: usize,
     /// The timeout of a request that sets none.

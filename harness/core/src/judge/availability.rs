@@ -9,7 +9,6 @@ use std::time::Duration;
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{Operation, Value};
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, Run, unanswered};
@@ -164,7 +163,7 @@ pub(super) fn find_missing_writes(Run { case, contract, facts, .. }: &Run<'_>) -
 /// Returns the reason if the setup ended before every link existed, although no fault disturbed it.
 fn find_unfinished_setup(Run { case, facts, .. }: &Run<'_>) -> Option<String> {
     let is_disturbed = case.schedule.iter().any(|step| step.at_ms < case.start_ms);
-    if is_disturbed || !case.has(Behavior::CheckedLinks) || !case.workload.needs.contains(&Offer::Links) {
+    if is_disturbed || !case.workload.needs.contains(&Offer::Links) {
         return None;
     }
     find_missing_links(case, &facts.operations)

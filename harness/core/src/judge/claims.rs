@@ -1,6 +1,5 @@
 //! Separates a system's guarantees from the claims that it is tested against.
 
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::catalog::{FlawKind, FlawedVariant};
 use netsplit_runtime::system::{Claim, LossReason, System};
 
@@ -29,10 +28,6 @@ pub(super) fn intended_claims(registry: &Registry, system: &System) -> Vec<Claim
 
 /// A preset has the reasons of its parameters, and another variant has those of its correct system.
 pub(super) fn declared_loss_reasons(case: &Case) -> Option<&'static [LossReason]> {
-    if !case.has(Behavior::LossReasons) {
-        return None;
-    }
-
     let registry = &case.registry;
     let mut name = case.system_name();
     loop {

@@ -7,7 +7,6 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Checker, Event, History, Kind, Value};
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::{Claim, Level, Offer, System};
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +49,7 @@ impl Label {
         results: &Results,
         assessment: &Assessment,
     ) -> Cow<'h, History> {
-        if !case.has(Behavior::HistoryLabel) || !is_ping_pong_or_shortener(case.system) {
+        if !is_ping_pong_or_shortener(case.system) {
             return Cow::Borrowed(history);
         }
 

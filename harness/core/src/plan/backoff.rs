@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step};
-use netsplit_runtime::behavior::Behavior;
 
 use super::Plan;
 
@@ -32,7 +31,7 @@ impl Plan {
             Fault::Disk { trouble: DiskFaultKind::Slow(ms), .. } => Some(step.ends_ms().min(self.length_ms) + ms),
             _ => None,
         });
-        end_times_ms.max().filter(|_| self.has(Behavior::SettledSyncs)).unwrap_or(0)
+        end_times_ms.max().unwrap_or(0)
     }
 
     /// Returns [`Plan::settled_ms`] as a duration.

@@ -148,7 +148,6 @@ impl Case {
         ClientRun {
             nodes: &self.nodes,
             setup: &self.setup,
-            plan_format: self.format,
             client_count: self.scripts.len(),
             start_time: self.main_phase().start,
             request_timeout: self.request_timeout(),

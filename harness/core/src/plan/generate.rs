@@ -6,7 +6,6 @@ use netsplit_checker::data::DataType;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
 use netsplit_nemesis::{NONE, Nemesis};
-use netsplit_runtime::behavior::LATEST_FORMAT;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Level, Offer};
 use netsplit_workloads::link_api::{self, LINK_API};
@@ -81,7 +80,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let faults = planner(registry).generate_faults(request)?;
 
     let mut plan = Plan {
-        format: LATEST_FORMAT,
+        format: super::FORMAT,
         seed,
         system: SystemName::parse(variant.system.name).with_model(model),
         workload: workload.name.into(),

@@ -78,6 +78,12 @@ pub(super) fn check_config(config: &Config, registry: &Registry) -> Result<(), B
 
 /// Checks all sizes, times and string lengths in `plan` against the limits.
 pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
+    if plan.format != super::FORMAT {
+        let (format, expected) = (plan.format, super::FORMAT);
+        return Err(BadConfig::Inconsistent(format!(
+            "the plan has format {format} instead of {expected}; read a stored plan with `Capsule::read`, which converts it"
+        )));
+    }
     check_range("the number of nodes", len_u64(&plan.nodes), 1, MAX_NODES)?;
     check_range("the number of clients", len_u64(&plan.scripts), 1, MAX_CLIENTS)?;
     check_range("the number of latencies", len_u64(&plan.latencies), 0, MAX_LATENCIES)?;

@@ -23,7 +23,6 @@ use netsplit_checker::specification::is_quiet;
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
-use netsplit_runtime::behavior::Behavior;
 use netsplit_workloads::set::MAX_CONCURRENT_LOOKUPS;
 use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
@@ -35,8 +34,8 @@ use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 use crate::system_name::SystemName;
 pub use latency::LinkLatency;
 
-/// The oldest plan format. New plans have format 12.
-pub const FORMAT: u32 = 4;
+/// The version of a plan's layout. [`crate::capsule::migration`] converts the stored plans of earlier formats.
+pub const FORMAT: u32 = 13;
 
 /// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its
 /// faults.
@@ -321,18 +320,6 @@ impl Plan {
     #[doc(hidden)]
     pub fn model(&self) -> Option<Model> {
         SystemName::parse(&self.system).model
-    }
-
-    /// Returns whether the plan's format has `behavior`.
-    #[doc(hidden)]
-    pub fn has(&self, behavior: Behavior) -> bool {
-        behavior.is_in(self.format)
-    }
-
-    /// Returns whether the hosts have the TCP of Linux. Older plans use turmoil's TCP.
-    #[doc(hidden)]
-    pub fn has_kernels(&self) -> bool {
-        self.has(self.deployment().kernel_behavior())
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most

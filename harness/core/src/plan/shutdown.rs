@@ -1,7 +1,6 @@
 //! The time that programs get to shut down after a graceful stop.
 
 use netsplit_nemesis::{Fault, Step};
-use netsplit_runtime::behavior::Behavior;
 
 use super::Plan;
 use crate::deployment::Deployment;
@@ -18,7 +17,7 @@ impl Plan {
     /// Returns the time by which every fault has ended. Only a grace period can outlast the main phase.
     #[doc(hidden)]
     pub fn faults_end_ms(&self) -> u64 {
-        let steps = self.schedule.iter().filter(|step| self.has(Behavior::Containers) && step.at_ms < self.length_ms);
+        let steps = self.schedule.iter().filter(|step| step.at_ms < self.length_ms);
         steps.filter_map(|step| self.grace_end_ms(step)).fold(self.length_ms, u64::max)
     }
 

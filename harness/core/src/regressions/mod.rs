@@ -39,7 +39,7 @@ use bug::read_from_run_dir;
 pub use bug::recorded_signature;
 pub use bug::{BugTrigger, RuleStatus};
 pub use load::{LoadError, load};
-pub use replay::{ReplayResult, replay_with_variations};
+pub use replay::{ReplayResult, VariationSearch, replay_with_variations, search_variations};
 pub use variations::plan_variation;
 
 /// Applies regression tests to the configs of real programs.
@@ -152,6 +152,8 @@ pub fn replay_for_signature(
         Ok((mut capsule, case)) => {
             heartbeat();
             if let Some(signature) = signature {
+                // The migration of a capsule can add a parameter to the name of its system.
+                let signature = Signature { system: capsule.plan.system_name().to_owned(), ..signature };
                 let trigger = read_from_run_dir(file, &capsule).filter(|trigger| trigger.signature == signature);
                 let operations = trigger.map_or_default(|trigger| trigger.operations);
                 let effects = bug::read_results(file, &capsule).map_or_default(|results| results.effects);

@@ -48,7 +48,7 @@ pub fn replay_with_variations(
 ) -> Result<ReplayResult, SimulationError> {
     let baseline = Trial::run(case.clone())?;
     heartbeat();
-    // Capsules from earlier versions do not record a bug. For those capsules, any violation counts.
+    // If the capsule records no bug, any violation counts.
     let bug = capsule.bug.clone().unwrap_or_default();
     let (old_verdict, new_verdict) = (capsule.verdict, baseline.results.overall);
     let is_unchanged = old_verdict == new_verdict && baseline.results.digest == capsule.digest;
@@ -72,18 +72,11 @@ pub fn replay_with_variations(
         heartbeat();
     }
     if reproduction.is_none() && defect.is_none() {
-        run_count = variation_count(&baseline);
-        for (number, outcome) in run_variations(case, &bug, run_count, jobs, heartbeat)? {
-            match outcome {
-                VariationOutcome::Reproduced(trial) => {
-                    reproduction = Some((number, *trial));
-                    break;
-                }
-                VariationOutcome::NotReproduced(unmet) if unmet.len() < unmet_conditions.len() => {
-                    unmet_conditions = unmet;
-                }
-                VariationOutcome::NotReproduced(_) => {}
-            }
+        let search = search_variations(&baseline, &bug, jobs, heartbeat)?;
+        run_count = search.runs;
+        reproduction = search.reproduction;
+        if let Some(unmet) = search.fewest_unmet_conditions.filter(|unmet| unmet.len() < unmet_conditions.len()) {
+            unmet_conditions = unmet;
         }
     }
     let status = match reproduction {
@@ -107,6 +100,42 @@ pub fn replay_with_variations(
         old_and_new_verdict: (old_verdict, new_verdict),
         commit: bug.commit,
     })
+}
+
+/// The result of looking for a bug in the variations of a plan.
+#[derive(Clone, Debug)]
+pub struct VariationSearch {
+    /// The number and the run of the first variation that reproduced the bug.
+    pub reproduction: Option<(u64, Trial)>,
+    /// The number of runs in a complete search, including the run of the unmodified plan.
+    pub runs: u64,
+    /// The unmet trigger conditions of the variation that came closest to meeting them all.
+    fewest_unmet_conditions: Option<Vec<String>>,
+}
+
+/// Runs the variations of `baseline`'s plan, up to `jobs` in parallel, until one reproduces `bug`. Calls `heartbeat`
+/// after every run. The result does not depend on `jobs`.
+pub fn search_variations(
+    baseline: &Trial,
+    bug: &Bug,
+    jobs: usize,
+    heartbeat: &(dyn Fn() + Sync),
+) -> Result<VariationSearch, SimulationError> {
+    let runs = variation_count(baseline);
+    let mut reproduction = None;
+    let mut unmet_conditions = Vec::new();
+    for (number, outcome) in run_variations(&baseline.case, bug, runs, jobs, heartbeat)? {
+        match outcome {
+            VariationOutcome::Reproduced(trial) => {
+                reproduction = Some((number, *trial));
+                break;
+            }
+            VariationOutcome::NotReproduced(unmet) => unmet_conditions.push(unmet),
+        }
+    }
+
+    let fewest_unmet_conditions = unmet_conditions.into_iter().min_by_key(Vec::len);
+    Ok(VariationSearch { reproduction, runs, fewest_unmet_conditions })
 }
 
 /// The outcome of running one variation.

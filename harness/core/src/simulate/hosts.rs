@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
 use netsplit_nemesis::{Fault, Step};
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
@@ -23,7 +22,6 @@ use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
 use super::connection_faults::ConnectionFaults;
-use super::legacy;
 use super::supervisor::Supervisor;
 use crate::plan::case::Case;
 use crate::recording::log;
@@ -42,7 +40,6 @@ pub struct Hosts {
     started_actions: Vec<ProgramFaultEvent>,
     timeout_scale: u32,
     parameters: Parameters,
-    plan_format: u32,
     pub(super) recorder: Recorder,
     pub(super) monitor: InvariantMonitor,
     pub(super) supervisor: Supervisor,
@@ -64,12 +61,11 @@ impl Hosts {
 
         Hosts {
             machines,
-            link_conditions: legacy::with_kernels(LinkConditions::without_faults(case.seed), case),
+            link_conditions: LinkConditions::without_faults(case.seed).with_kernels(),
             connection_faults: ConnectionFaults::default(),
             started_actions: Vec::new(),
             timeout_scale: case.node_timeout_scale(),
-            parameters: legacy::with_older_replication(node_parameters(case), case),
-            plan_format: case.format,
+            parameters: node_parameters(case),
             recorder: Recorder::default(),
             monitor: InvariantMonitor::default(),
             supervisor: Supervisor::default(),
@@ -81,7 +77,6 @@ impl Hosts {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
             .with_timeout_scale(self.timeout_scale)
             .with_parameters(self.parameters)
-            .with_plan_format(self.plan_format)
     }
 
     /// Returns the simulated disk of each host.
@@ -129,7 +124,6 @@ impl Hosts {
         let net = self.net(REDIS_HOST);
         let monitor = self.monitor.clone();
         let machine = self.machines[REDIS_HOST].clone();
-        let has_expiry = case.has(Behavior::RedisExpiry);
 
         self.start_process(sim, REDIS_HOST, move || {
             let net = net.clone();
@@ -139,7 +133,7 @@ impl Hosts {
                 let redis = EmbeddedRedis::load_with_policy(disk.disk(), fsync.torn_transaction_policy())?
                     .with_clock(clock)
                     .with_monitor(&monitor, &REDIS_HOST.into());
-                host::serve(net, if has_expiry { redis } else { redis.with_legacy_commands() }, fsync).await
+                host::serve(net, redis, fsync).await
             })
         });
     }

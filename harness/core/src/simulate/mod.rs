@@ -14,7 +14,6 @@
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | A former name of the error of a run, and the version of the real Redis |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
-//! | `legacy` | The parameters and the TCP that only older plans use |
 
 pub mod clients;
 mod connection_faults;
@@ -23,7 +22,6 @@ pub mod direct;
 mod error;
 mod fault_queue;
 pub mod hosts;
-mod legacy;
 pub mod main_loop;
 pub mod panics;
 pub mod progress;

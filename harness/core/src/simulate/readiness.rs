@@ -12,10 +12,6 @@ const MAX_WAIT_MS: u64 = 5000;
 
 /// Waits until the nodes and Redis listen for clients and, in a system with a leader, until a node leads.
 pub(super) async fn wait_until_ready(RunState { case, hosts, history, .. }: &RunState) {
-    if !case.has_kernels() {
-        return;
-    }
-
     let start_time = Instant::now();
     let wait_until = async |is_ready: &dyn Fn() -> bool, limit_ms: u64| {
         let deadline = start_time + Duration::from_millis(limit_ms.min(max_wait_ms(case)));

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::net::message_log;
 use netsplit_workloads::Op;
 
@@ -45,7 +44,7 @@ pub(super) fn invocation(process_id: u64, node: Arc<str>, op: &Op, value: Value)
 impl SharedHistory {
     pub(super) fn for_plan(plan: &Plan) -> SharedHistory {
         let allows_loss = plan.recovery_settings().is_some_and(|settings| settings.max_data_loss.is_some());
-        SharedHistory { lists_fault_hosts: allows_loss && plan.has(Behavior::Evidence), ..SharedHistory::default() }
+        SharedHistory { lists_fault_hosts: allows_loss, ..SharedHistory::default() }
     }
 
     /// Records a client's invocation or completion at the current time, and returns its index.

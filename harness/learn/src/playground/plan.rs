@@ -46,7 +46,6 @@ fn without_steps(playground: &Playground, scenario: &PageState, system: &System)
     let plan = match &scenario.saved {
         Some(saved) => edit_saved_run(saved, &case),
         None => Plan {
-            format: scenario.format,
             setup: Vec::new(),
             scripts: vec![Vec::new()],
             finale: Vec::new(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_core::config::LATEST_FORMAT;
+use netsplit_core::capsule::migration::READABLE_FORMATS;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{Offer, System};
 use netsplit_workloads::Workload;
@@ -12,7 +12,7 @@ use netsplit_workloads::retarget::RETARGET;
 use super::challenges::{CHALLENGES, Challenge};
 use super::step::{Action, Request, Step};
 use super::{BadRequest, Playground, Result};
-use crate::plan::Plan;
+use crate::plan::{FORMAT, Plan};
 
 pub(super) const MAX_NODES: usize = 7;
 const MAX_STEPS: usize = 100;
@@ -58,8 +58,6 @@ pub(super) struct PageState {
     pub(super) solved_after: Option<usize>,
     /// The run that precedes the steps.
     pub(super) saved: Option<SavedRun>,
-    /// The format of the plans, which keeps the outcome of an address the same in later versions.
-    pub(super) format: u32,
 }
 
 #[derive(Clone)]
@@ -88,8 +86,8 @@ impl PageState {
             challenge: challenge.filter(|_| saved.is_none()),
             solved_after: query.number("solved")?,
             saved,
-            format: parse_format(query)?,
         };
+        check_format(query)?;
         scenario.validate(playground)?;
         Ok(scenario)
     }
@@ -212,7 +210,7 @@ impl PageState {
             ("system", self.challenge.is_none().then(|| self.systems[0].name.to_owned())),
             ("versus", self.systems.get(1).map(|system| system.name.to_owned())),
             ("nodes", (self.node_count != DEFAULT_NODES).then(|| self.node_count.to_string())),
-            ("format", (!self.steps.is_empty()).then(|| self.format.to_string())),
+            ("format", (!self.steps.is_empty()).then(|| FORMAT.to_string())),
             ("steps", (!self.steps.is_empty()).then(|| join(self.steps.iter().map(ToString::to_string).collect()))),
         ];
         fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
@@ -240,20 +238,13 @@ impl SavedRun {
     }
 }
 
-/// The plan format of the first release with a playground, whose addresses name no format.
-const FIRST_FORMAT: u32 = 9;
-
-/// Reads the format of an address. Steps without a format were made for the last format before this field existed.
-fn parse_format(query: Query<'_>) -> Result<u32> {
-    if query.get("steps").is_none() {
-        return Ok(LATEST_FORMAT);
+/// Fails if the address names a format that this version cannot read.
+fn check_format(query: Query<'_>) -> Result<()> {
+    if query.number("format")?.is_some_and(|format| !READABLE_FORMATS.contains(&format)) {
+        let (oldest, newest) = READABLE_FORMATS.into_inner();
+        return Err(BadRequest::new(format_args!("“format” must be from {oldest} to {newest}.")));
     }
-
-    let format = query.number("format")?.unwrap_or(FIRST_FORMAT);
-    if !(FIRST_FORMAT..=LATEST_FORMAT).contains(&format) {
-        return Err(BadRequest::new(format_args!("“format” must be from {FIRST_FORMAT} to {LATEST_FORMAT}.")));
-    }
-    Ok(format)
+    Ok(())
 }
 
 fn find_challenge(name: &str) -> Result<&'static Challenge> {

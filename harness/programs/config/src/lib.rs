@@ -17,7 +17,6 @@
 //! | `external` | The values from the environment, which stored files omit |
 //! | `mounts` | The host directories that nodes see |
 //! | `identity` | The hashes of programs and files, which a capsule stores |
-//! | `format` | The behavior of the clients in each plan format |
 //! | [`drills`] | The names of the short runs that grade a config with an `api` |
 
 pub mod application;
@@ -26,7 +25,6 @@ pub mod clients;
 mod compat;
 pub mod drills;
 pub mod external;
-mod format;
 mod identity;
 pub mod maelstrom;
 mod mounts;
@@ -51,11 +49,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use application::Application;
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
-pub use format::{ClientVersion, PROGRAMS_FORMAT};
 pub use identity::{ProgramDigests, describe_program_changes, file_digest, find_installed_program, list_recursively};
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
-pub use netsplit_runtime::behavior::{Behavior, LATEST_FORMAT};
 use optional_keys::{is_unset, with_optional_keys};
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
@@ -237,7 +233,7 @@ impl ProgramCluster {
     }
 
     /// Returns the time that the nodes' clocks show at the start of a run, measured from the Unix epoch. Returns `None`
-    /// for runs recorded by earlier versions, which have no date.
+    /// if the config has no date.
     ///
     /// The time is 23:00 on the config's date, so that a certificate created earlier that day is valid.
     #[doc(hidden)]

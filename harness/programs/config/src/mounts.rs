@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use netsplit_platform::PROJECT_DIRECTORY;
 
-use crate::{Behavior, LATEST_FORMAT, ProgramCluster};
+use crate::{ProgramCluster};
 
 /// The host directories that are mounted for the nodes of a run.
 #[derive(Clone, Debug, Default)]
@@ -19,16 +19,14 @@ pub struct Mounts {
 }
 
 impl ProgramCluster {
-    /// Returns the mounts for a plan of the given format.
+    /// Returns the directories that the nodes see.
     #[doc(hidden)]
-    pub fn mounts(&self, plan_format: u32) -> Mounts {
+    pub fn mounts(&self) -> Mounts {
         let outer_dir =
-            self.outer_project_dir().filter(|_| Behavior::OuterProject.is_in(plan_format) && !self.real_time);
+            self.outer_project_dir().filter(|_| !self.real_time);
         let project_dir = match (&self.file, &self.maelstrom) {
             // Real-time runs have no private file system.
             _ if self.real_time => None,
-            // Older capsules were recorded with the host's path, and may only replay with that path.
-            _ if !Behavior::MountedProject.is_in(plan_format) => None,
             (Some(_), _) => Some(outer_dir.as_ref().map_or_else(|| self.config_dir(), |(dir, _)| dir.clone())),
             // `netsplit maelstrom test` has no config file, only the absolute path of a program.
             (None, Some(_)) => Path::new(self.command[0].as_str()).parent().map(Path::to_owned),
@@ -69,7 +67,7 @@ impl ProgramCluster {
     #[doc(hidden)]
     pub fn checkout_dir(&self) -> Option<PathBuf> {
         self.file.as_ref()?;
-        let project_dir = self.mounts(LATEST_FORMAT).project_dir?.canonicalize().ok()?;
+        let project_dir = self.mounts().project_dir?.canonicalize().ok()?;
         let git_checkout = project_dir.ancestors().find(|dir| is_git_checkout(dir) && !is_system_directory(dir));
         Some(git_checkout.unwrap_or(&project_dir).to_owned())
     }

@@ -15,7 +15,6 @@ use netsplit_core::config::{self, ProgramCluster, ProgramDigests};
 use netsplit_core::plan::Plan;
 use netsplit_core::untrusted::sanitize;
 use netsplit_core::{commits, notice};
-use netsplit_runtime::behavior::Behavior;
 
 /// The maximum number of a project's files that are looked up to recognize the project.
 const MAX_PROBED_FILES: usize = 200;
@@ -175,9 +174,7 @@ fn search(capsule: &Capsule, recorded: &Path, capsule_path: &Path, cwd: &Path) -
         suffixes.iter().flat_map(|suffix| capsule_dirs().chain(cwd.ancestors()).map(move |dir| dir.join(suffix)));
     let mut nearby = nearby.filter(is_project);
     if recorded.is_absolute() && recorded.is_file() {
-        // A checkout with the same config is a copy, and takes precedence over the original. Programs in older
-        // plans see the path of the project, so they need the original.
-        let digest = config::file_digest(recorded).ok().filter(|_| capsule.plan.has(Behavior::MountedProject))?;
+        // A checkout with the same config is a copy, and takes precedence over the original.        let digest = config::file_digest(recorded).ok()?;
         let local = suffixes.iter().map(|suffix| cwd.join(suffix)).filter(is_project);
         return local.chain(nearby).find(|anchor| config::file_digest(anchor).is_ok_and(|other| other == digest));
     }

@@ -41,7 +41,7 @@ impl ClusterView<'_> {
 
     fn build_program(&self, run: RunContext<'_>, node: &str) -> NodeProgram {
         if let Some(service) = self.service_definition(node) {
-            return self.service_program(service, &self.mounts(run.plan_format));
+            return self.service_program(service, &self.mounts());
         }
         let (command, prepare, environment, files) = match self.also.get(split_node_name(node).0) {
             Some(service) => (&service.command, &service.prepare, &service.environment, &service.files),

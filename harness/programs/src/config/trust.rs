@@ -21,7 +21,7 @@ use crate::config_types::{
 };
 use crate::maelstrom::Maelstrom;
 use crate::requests::route::Discover;
-use crate::servers::{BUILT_IN_CLUSTERS, LEGACY_CLUSTERS};
+use crate::servers::{BUILT_IN_CLUSTERS, SUPERSEDED_CLUSTERS};
 use crate::untrusted::sanitize;
 use crate::view::ClusterView;
 use crate::workloads::line_protocol::ClientProgram;
@@ -72,7 +72,7 @@ impl ClusterView<'_> {
         let is_built_in = || {
             BUILT_IN_CLUSTERS
                 .iter()
-                .chain(LEGACY_CLUSTERS)
+                .chain(SUPERSEDED_CLUSTERS)
                 .any(|candidate| with_user_settings(candidate.cluster()) == *self.0)
         };
         if is_allowed()

@@ -12,7 +12,7 @@ use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::FsyncPolicy;
 
 use super::maelstrom::MaelstromNodes;
-use crate::config_types::{Behavior, Mounts, NodeProgram, ProgramsNotAllowedError};
+use crate::config_types::{Mounts, NodeProgram, ProgramsNotAllowedError};
 use crate::stdio_protocol::StdioProtocol;
 use crate::view::ClusterView;
 
@@ -54,12 +54,10 @@ impl InstalledPrograms {
 
 /// Returns the real Redis server behind Rust nodes.
 fn redis_server(case: &Case, policy: FsyncPolicy) -> InstalledPrograms {
-    let is_legacy = !case.has(Behavior::RedisExpiry);
-    let databases = if is_legacy { "1" } else { "16" };
     let appendfsync = AppendFsync::of_host(policy, case.variant().parameters).as_str();
     let port = REDIS_PORT.to_string();
     let command = [
-        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", databases, "--loglevel", "warning"]
+        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "16", "--loglevel", "warning"]
             [..],
         &["--save", "", "--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"],
     ];
@@ -68,7 +66,7 @@ fn redis_server(case: &Case, policy: FsyncPolicy) -> InstalledPrograms {
         node_programs: BTreeMap::from([(REDIS_HOST.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
         port: REDIS_PORT,
         // The nodes compute the deadlines of `EXPIREAT` from their own clocks.
-        initial_clock_time: (!is_legacy).then_some(START_TIME),
+        initial_clock_time: Some(START_TIME),
         ..InstalledPrograms::default()
     }
 }

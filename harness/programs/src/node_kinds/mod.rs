@@ -26,7 +26,7 @@ use netsplit_workloads::Workload;
 
 use crate::config;
 use crate::config_types::{
-    NodeProgram, NumberReader, PROGRAMS_FORMAT, ProgramCluster, ProgramDigests, ProgramSupport, Request,
+    NodeProgram, NumberReader, ProgramCluster, ProgramDigests, ProgramSupport, Request,
 };
 use crate::requests::Requester;
 use crate::view::{ClusterView, RunContext};
@@ -94,7 +94,7 @@ impl ProgramSupport for ProgramSupportImpl {
     }
 
     fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        let run = RunContext { nodes, seed, plan_format: PROGRAMS_FORMAT, config_dir: &cluster.config_dir() };
+        let run = RunContext { nodes, seed, config_dir: &cluster.config_dir() };
         ClusterView(cluster).programs_for_run(run)
     }
 

@@ -29,11 +29,10 @@ impl ClusterView<'_> {
 
     pub(super) fn installed_programs(&self, case: &Case) -> Result<InstalledPrograms, ProgramsNotAllowedError> {
         self.check_allowed()?;
-        let mounts = self.mounts(case.format);
+        let mounts = self.mounts();
         let run_context = RunContext {
             nodes: &case.nodes,
             seed: case.seed,
-            plan_format: case.format,
             config_dir: &mounts.path_in_node(self.config_dir()),
         };
         let node_programs = self.programs_for_run(run_context);

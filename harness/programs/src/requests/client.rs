@@ -190,11 +190,10 @@ impl ServiceClient {
     /// Sends one request, without following a redirect.
     pub(super) async fn send_http(&mut self, hop: &Hop, timeout: Duration) -> Result<HttpResponse, CallError> {
         let Hop { node, target, request } = hop;
-        let cookie_time = || if self.sender.is_current() { message_log::now() } else { Duration::ZERO };
         let cookies = self
             .cookies
             .as_ref()
-            .map(|jar| jar.borrow_mut().pairs_for(&target.authority, &request.path, cookie_time()));
+            .map(|jar| jar.borrow_mut().pairs_for(&target.authority, &request.path, message_log::now()));
         let message = request.to_message(self.sender, &target.authority, cookies);
         let message = message.map_err(|error| CallError::NotSent(format!("invalid request: {error}")))?;
         let client = self.http_clients.entry((target.port, timeout)).or_insert_with(|| {
@@ -205,7 +204,7 @@ impl ServiceClient {
         let (head, body) = client.call(node, message).await?.into_parts();
         for header in head.headers.get_all(SET_COOKIE).iter().filter_map(|header| header.to_str().ok()) {
             if let Some(jar) = &self.cookies {
-                jar.borrow_mut().store(&target.authority, &request.path, header, cookie_time());
+                jar.borrow_mut().store(&target.authority, &request.path, header, message_log::now());
             }
         }
         let body = decode_body(&head.headers, body).map_err(|error| undecodable_response_error(&error))?;

@@ -10,7 +10,6 @@ use std::time::Duration;
 use cookie::Cookie;
 use time::OffsetDateTime;
 
-use crate::config_types::Behavior;
 
 /// The maximum number of cookies per client, and the maximum size of a cookie. Browsers have similar limits.
 const MAX_COOKIES: usize = 200;
@@ -21,8 +20,6 @@ const MAX_COOKIE_BYTES: usize = 8 << 10;
 pub(crate) struct CookieJar {
     /// The time that the clocks show at the start of the run, measured from the Unix epoch.
     initial_clock_time: Duration,
-    /// Whether cookies are sent in the order of their names, as the plans of older formats were recorded.
-    sorts_by_name: bool,
     /// The cookies, keyed by host, name and path.
     cookies: BTreeMap<(String, String, String), StoredCookie>,
     stored_count: u64,
@@ -37,10 +34,9 @@ struct StoredCookie {
 }
 
 impl CookieJar {
-    pub(crate) fn new(initial_clock_time: Duration, plan_format: u32) -> CookieJar {
+    pub(crate) fn new(initial_clock_time: Duration) -> CookieJar {
         CookieJar {
             initial_clock_time,
-            sorts_by_name: !Behavior::BrowserCookieOrder.is_in(plan_format),
             ..CookieJar::default()
         }
     }
@@ -73,9 +69,7 @@ impl CookieJar {
         };
         let cookies = self.cookies.iter().filter(|((host, _, path), _)| host == host_of(authority) && is_below(path));
         let mut cookies: Vec<_> = cookies.collect();
-        if !self.sorts_by_name {
-            cookies.sort_by_key(|((.., path), cookie)| (Reverse(path.len()), cookie.creation_index));
-        }
+        cookies.sort_by_key(|((.., path), cookie)| (Reverse(path.len()), cookie.creation_index));
         cookies.into_iter().map(|((_, name, _), cookie)| format!("{name}={}", cookie.value)).collect()
     }
 

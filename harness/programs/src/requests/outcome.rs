@@ -15,7 +15,7 @@ use super::values::{
     excerpt, is_absent_value, parse_embedded_json, parse_integer, reports_missing_key, to_plain_text, unwrap_scalar,
 };
 use super::{AttemptError, RedirectTarget};
-use crate::config_types::{ClientVersion, Request};
+use crate::config_types::{Request};
 
 /// The purpose of a request, which determines how its response is interpreted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,7 +113,6 @@ pub(crate) struct ResponseInterpreter<'r> {
     pub(crate) request: &'r Request,
     pub(crate) purpose: RequestPurpose,
     pub(crate) key: &'r str,
-    pub(crate) version: ClientVersion,
     /// Whether the guarantee allows a write to take effect after its response.
     pub(crate) allows_deferred_writes: bool,
 }
@@ -202,7 +201,6 @@ impl ResponseInterpreter<'_> {
             Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => Applied,
             Cas => Unknown,
             Write if has_selector && is_false => NotApplied,
-            Write if self.version != ClientVersion::Current && !value.is_null() => Applied,
             Write if is_absent_value(&value) || reports_failure(&value) => Unknown,
             Write => Applied,
         })

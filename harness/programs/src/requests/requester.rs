@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::route::{AttemptError, RedirectTarget, Retry, Routes};
 use super::table_request::{Connections, Payload, RequestStep};
 use super::{Credentials, RequestPurpose, Values, to_plain_text};
-use crate::config_types::{Behavior, ClientVersion, ConsistencyGuarantee, ProgramCluster, Request};
+use crate::config_types::{ConsistencyGuarantee, ProgramCluster, Request};
 
 /// The maximum number of redirects to follow. Without a limit, two nodes that each consider the other the leader would
 /// bounce a request until it times out.
@@ -75,20 +75,14 @@ impl Requester {
         }
     }
 
-    /// Creates the requester of a workload's client, with the config's routes and the behavior of the run's plan format.
+    /// Creates the requester of a workload's client, with the config's routes.
     pub(crate) fn for_run(cluster: &ProgramCluster, run: &ClientRun<'_>, net: &Net) -> Requester {
-        let version = cluster.client_version(run.plan_format);
-        let routes = Rc::new(Routes::new(cluster, run.nodes, version));
+        let routes = Rc::new(Routes::new(cluster, run.nodes));
 
         let mut requester = Requester::new(net, cluster.port, run.request_timeout);
-        let connections = &mut requester.connections;
-        connections.version = version;
-        connections.allows_deferred_writes = cluster.promises == ConsistencyGuarantee::Eventual;
-        connections.follows_pages = Behavior::Evidence.is_in(run.plan_format);
-        connections.cluster_routes = Behavior::AnyStatus.is_in(run.plan_format).then(|| routes.clone());
-
-        // A fresh copy sends its requests with the conventions of the version.
-        Requester { connections: connections.fresh_copy(run.request_timeout), routes, ..requester }
+        requester.connections.allows_deferred_writes = cluster.promises == ConsistencyGuarantee::Eventual;
+        requester.connections.cluster_routes = Some(routes.clone());
+        Requester { routes, ..requester }
     }
 
     /// Returns a copy with its own connections, for sending concurrent requests.
@@ -126,10 +120,6 @@ impl Requester {
     pub(crate) fn last_contacted_node(&self) -> Option<Arc<str>> {
         let last_contacted_nodes = self.last_contacted_nodes.borrow();
         last_contacted_nodes.first().filter(|_| last_contacted_nodes.len() == 1).cloned()
-    }
-
-    pub(crate) fn version(&self) -> ClientVersion {
-        self.connections.version
     }
 
     /// Sends one request. Returns the value if the request is a read and the value exists.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 pub use netsplit_core::config::clients::{Discover, Retry};
 use netsplit_runtime::net::call::CallError;
 
-use crate::config_types::{ClientVersion, ProgramCluster, Request, node_address, split_node_name};
+use crate::config_types::{ProgramCluster, Request, node_address, split_node_name};
 
 /// A failed attempt to send a request, classified by whether and where the request can be retried.
 #[derive(Debug, PartialEq, Eq)]
@@ -82,7 +82,7 @@ pub(crate) struct Routes {
 }
 
 impl Routes {
-    pub(crate) fn new(cluster: &ProgramCluster, nodes: &[String], version: ClientVersion) -> Routes {
+    pub(crate) fn new(cluster: &ProgramCluster, nodes: &[String]) -> Routes {
         let to_shared_names =
             |nodes: &[String]| nodes.iter().map(|node| node.as_str().into()).collect::<Vec<Arc<str>>>();
         let (client_facing_nodes, nodes) =
@@ -92,9 +92,8 @@ impl Routes {
                 |kind: &str| nodes.iter().filter(|node| cluster.service_name_of(node) == Some(kind)).cloned().collect();
             (ask.clone(), at.as_deref().map_or_else(|| client_facing_nodes.clone(), nodes_of_kind))
         });
-        let default_retry = if version == ClientVersion::Format4Undated { Retry::Never } else { Retry::AnyNode };
         Routes {
-            retry_policy: cluster.retry.unwrap_or(default_retry),
+            retry_policy: cluster.retry.unwrap_or(Retry::AnyNode),
             discovery,
             nodes,
             client_facing_nodes,

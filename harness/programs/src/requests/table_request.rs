@@ -22,7 +22,7 @@ use super::{
     RequestPurpose, ResponseInterpreter, Routes, Sender, ServiceClient, Values, decode_list, excerpt,
     unreadable_response_error,
 };
-use crate::config_types::{ClientVersion, ProtocolCall, Request, RequestKeys};
+use crate::config_types::{ProtocolCall, Request, RequestKeys};
 
 /// A request with its purpose and the values of its placeholders.
 pub(crate) type RequestStep<'q> = (&'q Request, RequestPurpose, RequestArgs<'q>);
@@ -71,12 +71,9 @@ pub(super) struct Connections {
     client: ServiceClient,
     port: u16,
     pub(super) timeout: Duration,
-    pub(super) version: ClientVersion,
     /// See [`ResponseInterpreter::allows_deferred_writes`].
     pub(super) allows_deferred_writes: bool,
-    /// Whether a list is read from all of its pages. Older plan formats read only the first.
-    pub(super) follows_pages: bool,
-    /// The nodes that a redirect can name. Older plan formats never treat a redirect as leaving the cluster.
+    /// The nodes that a redirect can name. Without them, no redirect counts as leaving the cluster.
     pub(super) cluster_routes: Option<Rc<Routes>>,
     pub(super) credentials: Option<Credentials>,
     /// Whether a node has rejected the credentials. All copies share the flag.
@@ -89,9 +86,7 @@ impl Connections {
             client: ServiceClient::new(net, Sender::Table),
             port,
             timeout,
-            version: ClientVersion::Current,
             allows_deferred_writes: false,
-            follows_pages: false,
             cluster_routes: None,
             credentials: None,
             is_logged_out: Rc::default(),
@@ -101,7 +96,7 @@ impl Connections {
     /// Returns a copy with the given timeout and no open connections.
     pub(super) fn fresh_copy(&self, timeout: Duration) -> Connections {
         Connections {
-            client: ServiceClient::new(self.client.net.clone(), Sender::for_table(self.version)),
+            client: ServiceClient::new(self.client.net.clone(), Sender::Table),
             timeout,
             cluster_routes: self.cluster_routes.clone(),
             credentials: self.credentials.clone(),
@@ -121,8 +116,7 @@ impl Connections {
     }
 
     fn interpreter<'q>(&self, (request, purpose, args): RequestStep<'q>) -> ResponseInterpreter<'q> {
-        let Connections { version, allows_deferred_writes, .. } = *self;
-        ResponseInterpreter { request, purpose, key: args.key, version, allows_deferred_writes }
+        ResponseInterpreter { request, purpose, key: args.key, allows_deferred_writes: self.allows_deferred_writes }
     }
 
     async fn send_http(&mut self, hop: &Hop) -> Result<HttpResponse, CallError> {
@@ -189,7 +183,7 @@ impl Connections {
                 request.path = redirect.path.clone().unwrap_or(request.path);
                 let target = Target { nodes: Vec::new(), port, authority: node.to_string() };
                 let hop = Hop { node: node.clone(), target, request };
-                if intent == RequestPurpose::ReadList && self.follows_pages {
+                if intent == RequestPurpose::ReadList {
                     self.read_pages(&interpreter, hop).await
                 } else {
                     http::interpret(&interpreter, &self.send_http(&hop).await?)

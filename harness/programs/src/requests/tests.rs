@@ -206,19 +206,17 @@ fn cookies_follow_their_host_and_path_until_they_are_deleted() {
 
 #[test]
 fn cookies_with_longer_paths_come_first_and_then_older_cookies() {
-    for (plan_format, expected) in [(9, "m=3 z=4 a=2"), (8, "a=2 m=3 z=4")] {
-        let mut jar = CookieJar::new(Duration::ZERO, plan_format);
-        for header in ["z=1; Path=/", "a=2; Path=/", "m=3; Path=/shop", "z=4; Path=/"] {
-            jar.store("api", "/", header, Duration::ZERO);
-        }
-        assert_eq!(jar.pairs_for("api", "/shop/cart", Duration::ZERO).join(" "), expected);
+    let mut jar = CookieJar::new(Duration::ZERO);
+    for header in ["z=1; Path=/", "a=2; Path=/", "m=3; Path=/shop", "z=4; Path=/"] {
+        jar.store("api", "/", header, Duration::ZERO);
     }
+    assert_eq!(jar.pairs_for("api", "/shop/cart", Duration::ZERO), ["m=3", "z=4", "a=2"]);
 }
 
 #[test]
 fn cookies_expire_in_simulated_time() {
     // The clock starts on 9 September 2001 at 01:46:40.
-    let mut jar = CookieJar::new(Duration::from_secs(1_000_000_000), netsplit_core::config::PROGRAMS_FORMAT);
+    let mut jar = CookieJar::new(Duration::from_secs(1_000_000_000));
     for header in
         ["a=1; Expires=Fri, 01 Jan 1999 00:00:00 GMT", "b=2; Max-Age=5", "c=3; Expires=Sun, 09 Sep 2001 01:46:50 GMT"]
     {

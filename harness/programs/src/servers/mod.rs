@@ -50,9 +50,9 @@ pub const BUILT_IN_CLUSTERS: &[BuiltInServer] = &[
 
 /// Built-in configs from earlier releases that start their servers differently than the current configs do. Capsules
 /// from those releases still refer to these configs.
-pub(super) const LEGACY_CLUSTERS: &[BuiltInServer] = &[
-    BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::SERIALIZABLE },
-    BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::READ_COMMITTED },
+pub(super) const SUPERSEDED_CLUSTERS: &[BuiltInServer] = &[
+    BuiltInServer { text: include_str!("postgres-superseded.toml"), ..postgres::SERIALIZABLE },
+    BuiltInServer { text: include_str!("postgres-superseded.toml"), ..postgres::READ_COMMITTED },
 ];
 
 /// Cites a statement, and the link to its source.
@@ -83,10 +83,10 @@ mod tests {
     }
 
     #[test]
-    fn legacy_configs_are_allowed_to_run_unless_modified() {
-        let legacy_sentinel =
+    fn superseded_configs_are_allowed_to_run_unless_modified() {
+        let superseded_sentinel =
             ProgramCluster { timeouts: None, discover: None, leader: None, ..redis::SENTINEL.cluster() };
-        for cluster in LEGACY_CLUSTERS.iter().map(BuiltInServer::cluster).chain([legacy_sentinel]) {
+        for cluster in SUPERSEDED_CLUSTERS.iter().map(BuiltInServer::cluster).chain([superseded_sentinel]) {
             assert!(ClusterView(&cluster).check_allowed().is_ok(), "{:?}", cluster.name);
             assert!(
                 ClusterView(&ProgramCluster { leader: cluster.ready.clone(), port: 1, ..cluster })

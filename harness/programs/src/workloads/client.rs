@@ -13,7 +13,7 @@ use netsplit_workloads::{Client, Invocation, Op};
 use super::validation::validate_placeholder_names;
 use super::{Registers, RequestTable};
 use crate::application::actions::Login;
-use crate::config_types::{Application, Behavior};
+use crate::config_types::{Application};
 use crate::requests::Requester;
 use crate::view::ClusterView;
 
@@ -63,8 +63,7 @@ impl ClusterView<'_> {
     pub(crate) fn create_table_client(&self, workload: &str, run: &ClientRun<'_>, net: &Net) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
         let Application { setup, client_setup, values, .. } = &self.application;
-        let has_login = Behavior::Evidence.is_in(run.plan_format)
-            && (setup.is_some() || client_setup.is_some() || !values.is_empty());
+        let has_login = setup.is_some() || client_setup.is_some() || !values.is_empty();
         Box::new(ClusterClient {
             request_table: table,
             login: has_login.then(|| Login::of_setup(self, run, net).into_next_client()),

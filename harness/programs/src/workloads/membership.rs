@@ -12,7 +12,6 @@ use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use super::Set;
-use crate::config_types::ClientVersion;
 use crate::requests::{
     RequestArgs, Requester, is_absent_value, is_affirmative, missing_pointer_error, reports_failure, to_history_value,
     unwrap_scalar,
@@ -28,7 +27,6 @@ pub(super) async fn find_members(
     set: &Set,
     candidates: &[Json],
 ) -> Result<Vec<Value>, CallError> {
-    let is_current_version = requester.version() == ClientVersion::Current;
     let mut query_element = async |key: &str, value: &Json| {
         unwrap_scalar(
             requester
@@ -41,7 +39,7 @@ pub(super) async fn find_members(
     for value in candidates {
         let key = set.part_key(value.as_u64());
         let response = query_element(&key, value).await?;
-        let is_member = if response.is_null() || response == false || is_affirmative(&response) || !is_current_version {
+        let is_member = if response.is_null() || response == false || is_affirmative(&response) {
             !is_absent_value(&response)
         } else {
             if !absent_responses.contains_key(&key) {

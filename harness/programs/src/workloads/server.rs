@@ -14,7 +14,6 @@ use netsplit_workloads::load::{self, KeyDistribution};
 
 use super::ScriptGenerator;
 use crate::application::actions;
-use crate::config_types::ClientVersion;
 use crate::requests::{RedirectTarget, RequestArgs, RequestPurpose, Requester, Routes, to_plain_text};
 use crate::view::ClusterView;
 
@@ -80,7 +79,7 @@ impl Server for ClusterView<'_> {
                 return Some(node.clone());
             }
             // A number is not treated as a node name, because `1` could mean either "true" or node 1.
-            Routes::new(self, nodes, ClientVersion::Current)
+            Routes::new(self, nodes)
                 .resolve_node(&RedirectTarget::parse(&response).host.filter(|host| host.parse::<u64>().is_err())?)
         })
     }

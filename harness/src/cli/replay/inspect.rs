@@ -121,6 +121,8 @@ fn report_run(path: &Path, capsule: &Capsule, trial: &Trial) {
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     print_info(if is_identical {
         "The operations and the timing of the messages are the same as in the recorded run."
+    } else if capsule.is_from_other_revision() {
+        super::describe_revision(false)
     } else {
         "The replay differs from the recorded run."
     });

@@ -5,6 +5,7 @@ mod debug_flags;
 mod failure;
 mod gdb_flags;
 mod inspect;
+mod other_revision;
 mod out_dir;
 mod regression;
 mod stop;
@@ -12,9 +13,8 @@ mod stop;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use netsplit_config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
+use netsplit_config::NO_REPLAY_REASON;
 use netsplit_core::capsule::{self, Capsule, CapsuleError, capsule_path};
-use netsplit_core::judge::Overall;
 use netsplit_core::judge::stored::Label;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::RedisKind;
@@ -25,10 +25,9 @@ use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::simulate::redis_server;
 use netsplit_host::project;
-use netsplit_runtime::behavior;
-use netsplit_runtime::catalog::FlawedVariant;
 use serde_json::json;
 
+pub(super) use self::other_revision::describe_revision;
 use super::output::{self, print_info, print_verbatim, warn};
 use super::programs::{require_engine, require_installed};
 use super::run::format_scenario;
@@ -115,7 +114,7 @@ impl ProgramConsent {
 /// Replays a run and returns the exit code of its verdict.
 ///
 /// A replay that differs from its capsule is an internal error, unless `--keep` is set, the capsule is a regression
-/// test, or a different engine version recorded it.
+/// test, or another revision of the simulator recorded it.
 pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
@@ -127,15 +126,14 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8> {
         return regression::run(&path, arguments, registry);
     }
     let (capsule, trial) = rerun(&path, registry)?;
-    let results = &trial.results;
     let is_replayable = !trial.case.is_nondeterministic();
+    if is_replayable && capsule.is_from_other_revision() {
+        return other_revision::report(&path, &capsule, &trial, registry);
+    }
+
     let comparison = if is_replayable { verify_replay(&path, &capsule, &trial) } else { Ok(()) };
-    print_result(&path, &capsule, &trial, comparison.is_ok());
+    output::emit_json("replay", &print_result(&path, &capsule, &trial, comparison.is_ok()));
     if comparison.is_err() {
-        if capsule.has_different_engine_version() {
-            print_info(&engine_mismatch_message(&capsule, &trial));
-            return Ok(results.overall.exit_code());
-        }
         print_info(&failure::FailureStatus::new(&path, &capsule, &trial).describe());
     }
     comparison?;
@@ -144,22 +142,7 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     } else {
         "This was a new run of the same plan, because real-time runs cannot be replayed exactly."
     });
-    Ok(results.overall.exit_code())
-}
-
-/// Returns the message for a replay that differs because the capsule was recorded with another version of the engine.
-pub(super) fn engine_mismatch_message(capsule: &Capsule, trial: &Trial) -> String {
-    let is_same = capsule.verdict == trial.results.overall;
-    let [recorded, current] = [capsule.verdict, trial.results.overall].map(Overall::label);
-    let verdict_summary = match trial.signatures().first() {
-        Some(signature) if is_same => format!("The failure still occurs: {signature}"),
-        None if is_same => format!("The verdict is still {current}."),
-        Some(signature) => format!("The recorded verdict was {recorded}, but the run now fails with {signature}"),
-        None => format!("The verdict changed from {recorded} to {current}."),
-    };
-    format!(
-        "The replay differs because the capsule was recorded with a different version of the engine. {verdict_summary}"
-    )
+    Ok(trial.results.overall.exit_code())
 }
 
 /// Names the run first, because the default argument can select another run than the user expects.
@@ -170,7 +153,8 @@ fn print_run_and_verdict(path: &Path, capsule: &Capsule, trial: &Trial) {
     print_info(&format!("verdict  {} (capsule: {})", trial.results.overall.label(), capsule.verdict.label()));
 }
 
-fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) {
+/// Prints the verdict and the digest, and returns the JSON document that has them.
+fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) -> serde_json::Value {
     let results = &trial.results;
     let assessment = trial.assess();
     print_run_and_verdict(path, capsule, trial);
@@ -178,11 +162,10 @@ fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) {
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     super::crashes::print_crashes(&trial.recording);
 
-    let document = json!({
+    json!({
         "capsule": path, "verdict": results.overall, "guarantees": assessment.guarantees(), "digest": results.digest,
-        "same": is_same,
-    });
-    output::emit_json("replay", &document);
+        "same": is_same, "same_simulator": !capsule.is_from_other_revision(),
+    })
 }
 
 /// Applies the scenario of a capsule to the current config.
@@ -269,33 +252,13 @@ pub(super) fn matches_capsule(trial: &Trial, capsule: &Capsule) -> bool {
 /// Compares a replay with its capsule at `path`. The error describes the first difference.
 pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<()> {
     if matches_capsule(trial, capsule) {
-        return portability::verify_contents(path, &trial.recording);
-    }
-    // Versions differ in the evidence that they need for a verdict.
-    let is_inconclusive = [trial.results.overall, capsule.verdict].into_iter().any(Overall::is_inconclusive);
-    if trial.results.digest == capsule.digest && (is_inconclusive || capsule.plan.format < PROGRAMS_FORMAT) {
-        warn(&format!(
-            "warning: the run is the same, but the version that recorded it judged it {}",
-            capsule.verdict.label()
-        ));
-        return portability::verify_contents(path, &trial.recording);
+        return portability::verify_contents(path, capsule, &trial.recording);
     }
     if trial.results.digest == capsule.digest {
         return Err(CliError::internal("the replay differs from the recorded run only in its verdict"));
     }
-    if trial.results.overall == capsule.verdict && has_revised_protocol(&trial.case) {
-        warn(
-            "warning: the verdict is the same, but the digest differs. Older builds used other gossip messages for this system",
-        );
-        return Ok(());
-    }
-    let causes = portability::describe_causes(path, &trial.recording);
+    let causes = portability::describe_causes(path, capsule, &trial.recording);
     Err(CliError::internal(describe_difference(path, &trial.recording) + &causes))
-}
-
-fn has_revised_protocol(case: &Case) -> bool {
-    let design = FlawedVariant::find(case.system.name).map_or(case.system.name, |variant| variant.correct_system);
-    case.plan.cluster.is_none() && behavior::has_revised_messages(design, case.format)
 }
 
 /// Describes the first difference between the replayed history and the saved history next to the capsule.

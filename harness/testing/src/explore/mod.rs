@@ -350,8 +350,11 @@ impl Exploration {
             Capsule::read(path, &self.registry).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         let trial = run_case(case);
         let digest = &trial.results.digest;
+        if capsule.is_from_other_revision() {
+            eprintln!("Another revision of the simulator recorded {}, so the replay may differ.", path.display());
+        }
         assert!(
-            *digest == capsule.digest,
+            *digest == capsule.digest || capsule.is_from_other_revision(),
             "the replay of {} differs from the stored run: its digest is {digest} instead of {}",
             path.display(),
             capsule.digest

@@ -5,7 +5,7 @@
 
 use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, SYSCALL_INSTRUCTION};
 use crate::engine::clock::{Clock, READS_PER_MICROSECOND};
-use crate::engine::{Engine, Registers, Revision, ThreadId};
+use crate::engine::{Engine, Registers, ThreadId};
 
 /// With acceleration, a node uses up a time slice each time that it has read the clock this often in one instant.
 const READS_PER_ACCELERATED_SLICE: u32 = 1024;
@@ -67,9 +67,7 @@ impl Engine {
         if self.clock_polling.is_accelerated {
             clock.charge_reads(READS_PER_SLICE);
         }
-        if self.revision >= Revision::Format8 {
-            clock.next_read_count = SKIPPED_READS;
-        }
+        clock.next_read_count = SKIPPED_READS;
     }
 
     /// Returns whether the running thread keeps reading the clock. Such a loop makes a system call after a fixed number

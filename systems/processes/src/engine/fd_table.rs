@@ -161,7 +161,7 @@ impl Engine {
                     return Ok(action);
                 }
                 let inode = self.descriptor(call, call.fd())?.inode;
-                if request == libc::TIOCOUTQ && self.sockets.by_inode.contains_key(&inode) && !self.is_legacy() {
+                if request == libc::TIOCOUTQ && self.sockets.by_inode.contains_key(&inode) {
                     let unsent_bytes =
                         self.sockets.connection(inode).map_or(0, |connection| connection.in_flight_bytes);
                     call.memory().write(call.args[2], &(unsent_bytes as u32).to_le_bytes())?;

@@ -65,7 +65,7 @@ impl Engine {
                 call.memory().write_timespec(arg1, std::time::Duration::from_millis(100))?;
                 0
             }
-            S::getpriority | S::setpriority | S::ioprio_get | S::ioprio_set => return self.handle_priority(call),
+            S::ioprio_get | S::ioprio_set => return self.handle_io_priority(call),
             // A node has a single CPU, so the mask must include CPU 0.
             S::sched_setaffinity if arg1 == 0 || call.memory().read::<1>(arg2)?[0] & 1 == 0 => {
                 return Err(Errno::EINVAL.into());
@@ -89,10 +89,6 @@ impl Engine {
                 return Ok(call.pass_with_args(|args| args[0] = pid.as_raw() as u64));
             }
             S::set_tid_address => return Ok(call.pass_then(return_virtual_tid)),
-            S::prlimit64 => {
-                let target_pid = self.process_by_pid(call, arg0 as i32)?.pid.as_raw() as u64;
-                return Ok(call.pass_with_args(|args| args[0] = target_pid));
-            }
             S::fork | S::vfork => return Ok(clone_action(call, 0, 0, 0)),
             S::clone => return Ok(clone_action(call, arg0, arg2, arg3)),
             S::clone3 => {
@@ -128,17 +124,18 @@ impl Engine {
         }
     }
 
-    /// Passes a priority call to the kernel. Priorities do not affect the engine's scheduling, but programs can read
-    /// back the value they set. Calls for a group or a user apply to the caller.
-    fn handle_priority(&self, call: &Call) -> CallResult {
-        let which_process = u64::from(matches!(call.number, S::ioprio_get | S::ioprio_set));
+    /// Passes `ioprio_get` or `ioprio_set` to the kernel. Priorities do not affect the engine's scheduling, but programs
+    /// can read back the value they set. Calls for a group or a user apply to the caller.
+    fn handle_io_priority(&self, call: &Call) -> CallResult {
+        const IOPRIO_WHO_PROCESS: u64 = 1;
+
         let target_tid = match call.args {
-            [which, who, ..] if which == which_process && who != 0 => {
+            [IOPRIO_WHO_PROCESS, who, ..] if who != 0 => {
                 self.tasks.host_tid(call.node, who as i32)?.as_raw() as u64
             }
             _ => 0,
         };
-        Ok(call.pass_with_args(|args| (args[0], args[1]) = (which_process, target_tid)))
+        Ok(call.pass_with_args(|args| (args[0], args[1]) = (IOPRIO_WHO_PROCESS, target_tid)))
     }
 
     /// Returns the process with this virtual PID on the caller's node. PID 0 means the caller.

@@ -97,7 +97,6 @@ mod program_code;
 mod program_lookup;
 mod random;
 mod reset;
-mod revision;
 mod robust_futex;
 mod run_queue;
 mod scheduler;
@@ -155,7 +154,6 @@ use crate::engine::memory::Memory;
 use crate::engine::node::Node;
 use crate::engine::output_counters::OutputCounters;
 use crate::engine::portable::host_identity::HostIdentities;
-use crate::engine::revision::Revision;
 use crate::engine::run_queue::RunQueue;
 use crate::engine::signal_queues::SignalQueues;
 #[cfg(test)]
@@ -196,9 +194,6 @@ pub struct Engine {
     pub(crate) limits: Bounds,
     /// Whether direct calls are disabled, so that every system call traps. Tests use this as a baseline.
     pub(crate) direct_calls_disabled: bool,
-    /// Whether [`Engine::hide_host_details`] was called.
-    hides_host_details: bool,
-    revision: Revision,
     /// The system call handlers, indexed by system call number.
     handlers: Vec<Option<Handler>>,
     /// The environment variables that are added to every program.
@@ -243,8 +238,6 @@ impl Engine {
             dir: dir.canonicalize().map_err(Error::system("creating the cluster's directory"))?,
             limits: bounds,
             direct_calls_disabled: false,
-            hides_host_details: false,
-            revision: Revision::Format9,
             handlers: dispatch::build_handler_table(),
             variables: Vec::new(),
             time: Timeline::new(),
@@ -275,9 +268,8 @@ impl Engine {
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let node = NodeId(self.nodes.len());
         let dir = self.dir.join(&machine.name);
-        let mut files =
+        let files =
             FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
-        files.hides_host_details = self.hides_host_details;
         let mut rng = random::node_rng(self.seed, node.0, u64::MAX);
         let clock = Clock::new(&mut rng, self.time.start_date)?;
         self.clock_polling.configure(&clock);

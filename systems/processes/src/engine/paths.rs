@@ -10,7 +10,7 @@ use syscalls::Sysno as S;
 
 use crate::engine::files::working_directory::StartDirectory;
 use crate::engine::vfs::{Access, Caller, CopiedFiles, FinalLink, Layer, MountKind, ResolvedPath};
-use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Registers, Revision, arch};
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Registers, arch};
 
 /// Describes an argument of a system call that is a path.
 #[derive(Clone, Copy, Debug)]
@@ -167,19 +167,17 @@ impl Engine {
             PathBuf::from("/")
         } else {
             let directory = StartDirectory::find(call, dirfd)?;
-            if self.revision >= Revision::Format9
-                && let Some(proc_path) = directory.path_to_removed_directory(path)
+            if let Some(proc_path) = directory.path_to_removed_directory(path)
             {
                 return Ok(self.resolve(call, dirfd, proc_path.as_bytes(), final_link)?.with_forced_rewrite());
             }
             directory.real_path
         };
         let to_host_tid = |virtual_tid| self.tasks.host_tid(call.node, virtual_tid).ok();
-        let main_process = node.main.filter(|_| self.revision >= Revision::Format9);
         let caller = Caller {
             pid: self.tasks[call.process].pid,
             tid: call.tid,
-            main_pid: main_process.and_then(|id| self.tasks.processes.get(&id)).map(|process| process.pid),
+            main_pid: node.main.and_then(|id| self.tasks.processes.get(&id)).map(|process| process.pid),
             to_host_tid: &to_host_tid,
         };
         match self.proc_path_for_listing(call.node, &start_dir) {
@@ -205,7 +203,7 @@ impl Engine {
     /// Returns the real path of the file that a `stat` call has found by its name or by its descriptor.
     pub(crate) fn inspected_path(&self, call: &Call) -> Option<PathBuf> {
         let path = self.real_path_of(call).ok()?;
-        if !self.is_legacy() && path.starts_with("/proc") { fs::read_link(path).ok() } else { Some(path) }
+        if path.starts_with("/proc") { fs::read_link(path).ok() } else { Some(path) }
     }
 
     /// Prepares a file for an access, and records any private copies that this creates in the disk model.
@@ -220,8 +218,7 @@ impl Engine {
         let is_replaced_by_copy = file.is_on_host()
             && match access {
                 Access::Write | Access::Modify | Access::Watch => file.is_regular_file(),
-                Access::Move => true,
-                Access::Unlink | Access::RemoveDirectory | Access::Replace => self.revision >= Revision::Format9,
+                Access::Move | Access::Unlink | Access::RemoveDirectory | Access::Replace => true,
                 Access::Read | Access::Create => false,
             };
         let node = self.node(call);
@@ -234,7 +231,7 @@ impl Engine {
         let exceeds_budget = matches!(prepare_result, Err(Errno::EDQUOT));
         self.count_written_by_call(call, if exceeds_budget { u64::MAX } else { budget_bytes - copies.budget_bytes })?;
         let file = prepare_result?;
-        if is_replaced_by_copy && file.layer() == Layer::Private && !self.is_legacy() {
+        if is_replaced_by_copy && file.layer() == Layer::Private {
             self.move_users_to_copy(call, &file.logical_path, &file.path())?;
         }
         Ok(file)

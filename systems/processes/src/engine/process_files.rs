@@ -61,8 +61,8 @@ impl Engine {
             "io" => ["rchar", "wchar", "syscr", "syscw", "read_bytes", "write_bytes", "cancelled_write_bytes"]
                 .map(|field| format!("{field}: 0\n"))
                 .concat(),
-            "limits" if self.hides_host_details => self.format_proc_limits(process),
-            "maps" if self.hides_host_details => self.format_proc_maps(process)?,
+            "limits" => self.format_proc_limits(process),
+            "maps" => self.format_proc_maps(process)?,
             "schedstat" => "0 0 0\n".to_owned(),
             "cgroup" => "0::/\n".to_owned(),
             "mountinfo" => "1 0 0:1 / / rw - ext4 /dev/root rw\n2 1 0:2 / /proc rw - proc proc rw\n".to_owned(),

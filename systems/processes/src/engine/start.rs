@@ -23,7 +23,7 @@ use crate::engine::sys::{
     self, CLOCK_PAGE_FD, ExecImage, Exit, ResumeMode, SpawnConfig, StopReason, UNTRACED_EXIT_FLAG,
 };
 use crate::engine::transfer::set_nonblocking;
-use crate::engine::{Engine, Memory, Process, ProcessId, Thread, ThreadId, portable, random};
+use crate::engine::{Engine, Memory, Process, ProcessId, Thread, ThreadId, random};
 use crate::{Error, NodeId, Program};
 
 impl Engine {
@@ -81,7 +81,7 @@ impl Engine {
         let mut command = Command::new(&program.path);
         command.current_dir(start_dir).stdin(stdin).stdout(stdout).stderr(stderr);
         let image = ExecImage::new(program, exec_plan).map_err(start_error)?;
-        let seccomp_filter = build_seccomp_filter(&image, self.hides_host_details).map_err(start_error)?;
+        let seccomp_filter = build_seccomp_filter(&image).map_err(start_error)?;
         sys::configure_tracing(
             &mut command,
             SpawnConfig {
@@ -92,7 +92,6 @@ impl Engine {
                 max_file_size_bytes: self.limits.written_bytes,
                 landlock_ruleset,
                 image,
-                resets_inherited_state: self.hides_host_details,
             },
         );
         // The child has closed its copies of the engine's descriptors by the time it first stops.
@@ -163,10 +162,7 @@ impl Engine {
                 _ => {}
             }
         }
-        if self.hides_host_details {
-            Engine::rewrite_initial_stack(tid, &auxv).map_err(prepare_error())?;
-        }
-        Ok(())
+        Engine::rewrite_initial_stack(tid, &auxv).map_err(prepare_error())
     }
 }
 
@@ -201,13 +197,10 @@ fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
 /// - The calls that the kernel handles without the engine.
 /// - The `execve` that loads the program and the `exit_group` that reports a failed load, because no tracer handles
 ///   seccomp stops yet.
-/// - `prlimit64` on the calling process, which Redis calls on every sync.
 /// - `fcntl` with `F_GETFD`, `F_SETFD` or `F_GETFL`.
 /// - `rt_sigaction` for signals other than `SIGCHLD`.
 /// - `mmap`, unless it creates a shared, writable mapping of a program's file.
-///
-/// If `hides_host_details` is set, the filter also traces the calls that [`portable`] emulates.
-fn build_seccomp_filter(image: &ExecImage, hides_host_details: bool) -> io::Result<BpfProgram> {
+fn build_seccomp_filter(image: &ExecImage) -> io::Result<BpfProgram> {
     let condition = |arg_index, arg_width, operator, value| {
         SeccompCondition::new(arg_index, arg_width, operator, value)
             .and_then(|condition| SeccompRule::new(vec![condition]))
@@ -225,7 +218,6 @@ fn build_seccomp_filter(image: &ExecImage, hides_host_details: bool) -> io::Resu
     ];
     let initial_execve = (libc::SYS_execve, vec![arg_equals(0, Qword, image.path_address())?]);
     let load_failure_rule = condition(0, Qword, SeccompCmpOp::Ge, UNTRACED_EXIT_FLAG)?;
-    let prlimit_self = (libc::SYS_prlimit64, vec![arg_equals(0, Dword, 0)?]);
     let fcntl_rules = [libc::F_GETFD, libc::F_SETFD, libc::F_GETFL].map(|command| arg_equals(1, Dword, command as u64));
     let fcntl_flags = (libc::SYS_fcntl, fcntl_rules.into_iter().collect::<io::Result<_>>()?);
     let kernel_calls = PASSTHROUGH_SYSCALLS.into_iter().flatten().map(|call| (i64::from(call.id()), Vec::new()));
@@ -233,8 +225,7 @@ fn build_seccomp_filter(image: &ExecImage, hides_host_details: bool) -> io::Resu
     let sigaction = (libc::SYS_rt_sigaction, vec![not_sigchld_rule]);
     let failure_exit = (libc::SYS_exit_group, vec![load_failure_rule]);
     let rules = kernel_calls
-        .chain([initial_execve, failure_exit, prlimit_self, fcntl_flags, sigaction, (libc::SYS_mmap, mmap_rules)])
-        .filter(|(number, _)| !(hides_host_details && portable::is_emulated(*number)))
+        .chain([initial_execve, failure_exit, fcntl_flags, sigaction, (libc::SYS_mmap, mmap_rules)])
         .collect();
     let filter = SeccompFilter::new(rules, SeccompAction::Trace(0), SeccompAction::Allow, TargetArch::x86_64);
     let filter: BpfProgram = filter.and_then(TryInto::try_into).map_err(io::Error::other)?;

@@ -57,8 +57,6 @@ pub(crate) struct SpawnConfig {
     /// The Landlock ruleset that restricts the program's writes, if the kernel supports Landlock.
     pub(crate) landlock_ruleset: Option<OwnedFd>,
     pub(crate) image: ExecImage,
-    /// Whether the program starts without the soft limits and the ignored signals of the engine's caller.
-    pub(crate) resets_inherited_state: bool,
 }
 
 /// A program's path, arguments and environment, in the format that `execve` takes.
@@ -109,13 +107,11 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
             let max = getrlimit(resource)?.1.min(max);
             setrlimit(resource, max, max)
         };
-        if config.resets_inherited_state {
-            reset_soft_limits()?;
-            // For example, `nohup` and background jobs of a shell ignore signals.
-            for signal in 1..=libc::SIGSYS {
-                // SAFETY: the default action runs no code in this process. The call fails for `SIGKILL` and `SIGSTOP`.
-                unsafe { libc::signal(signal, libc::SIG_DFL) };
-            }
+        reset_soft_limits()?;
+        // For example, `nohup` and background jobs of a shell ignore signals.
+        for signal in 1..=libc::SIGSYS {
+            // SAFETY: the default action runs no code in this process. The call fails for `SIGKILL` and `SIGSTOP`.
+            unsafe { libc::signal(signal, libc::SIG_DFL) };
         }
         set_limit(Resource::RLIMIT_FSIZE, config.max_file_size_bytes)?;
         set_limit(Resource::RLIMIT_CORE, 0)?;

@@ -93,11 +93,11 @@ impl Engine {
             }
             "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", self.node(call).machine.name),
             "/etc/machine-id" => format!("{0:016x}{0:016x}\n", hash_name(&self.node(call).machine.name)),
-            "/etc/passwd" => self.list_accounts(
+            "/etc/passwd" => Self::list_accounts(
                 "root:x:0:0:root:/root:/bin/sh\n",
                 &format!("{VIRTUAL_UID}:user:{NODE_DIR_PATH}:/bin/sh"),
             ),
-            "/etc/group" => self.list_accounts("root:x:0:\n", ""),
+            "/etc/group" => Self::list_accounts("root:x:0:\n", ""),
             "/proc/uptime" => {
                 let uptime = self.node(call).clock.read(libc::CLOCK_BOOTTIME).as_secs_f64();
                 format!("{uptime:.2} {uptime:.2}\n")
@@ -121,9 +121,9 @@ impl Engine {
     }
 
     /// Formats `/etc/passwd` or `/etc/group`. `fields` follow the name and the ID of each account.
-    fn list_accounts(&self, root_line: &str, fields: &str) -> String {
-        let names = ACCOUNTS.split(' ').take(if self.is_legacy() { 1 } else { usize::MAX });
-        names
+    fn list_accounts(root_line: &str, fields: &str) -> String {
+        ACCOUNTS
+            .split(' ')
             .map(|name| format!("{name}:x:{VIRTUAL_UID}:{fields}\n"))
             .fold(root_line.to_owned(), |text, line| text + &line)
     }

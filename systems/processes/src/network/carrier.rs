@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use self::ScheduledStep::{Arrival, ConnectTimeout, Datagram, DatagramRefused, Retransmit};
-use netsplit_platform::tcp_timers::SynTimers;
+use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
 
 use super::flow::{Flow, InFlightSegment, Segment, Side};
 use super::retransmission::IDLE_CHECK_INTERVAL;
@@ -25,11 +25,6 @@ pub struct Carrier {
     last_sequence: u64,
     /// The time of the next keepalive check of idle connections.
     pub(super) next_idle_check: Option<Duration>,
-    /// Whether a keepalive probe succeeds even if the peer has forgotten the connection.
-    pub(super) keeps_half_open_connections: bool,
-    /// Whether a lost SYN-ACK has the short timer of data.
-    pub(super) repeats_syn_ack_early: bool,
-    pub(super) syn_timers: SynTimers,
     pub(super) client_events: Vec<NetworkEvent>,
     pub(super) tap: Option<Tap>,
 }
@@ -65,27 +60,6 @@ impl Carrier {
     /// same machine.
     pub fn allow_loopback_access(&mut self, client: Ipv4Addr) {
         self.loopback_clients.insert(client);
-    }
-
-    /// Lets a keepalive probe succeed even if the peer has forgotten the connection. Linux resets such a connection, so
-    /// call this method only to replay runs that were recorded with this behavior.
-    #[doc(hidden)]
-    pub fn keep_half_open_connections(&mut self) {
-        self.keeps_half_open_connections = true;
-    }
-
-    /// Repeats a lost SYN-ACK after 200 ms. Linux waits a second, so call this method only to replay runs that were recorded
-    /// with this behavior.
-    #[doc(hidden)]
-    pub fn repeat_syn_ack_early(&mut self) {
-        self.repeats_syn_ack_early = true;
-    }
-
-    /// Makes every retransmission of a SYN double the timeout. Call this method only to replay runs that were recorded with
-    /// this behavior.
-    #[doc(hidden)]
-    pub fn use_exponential_syn_timers(&mut self) {
-        self.syn_timers = SynTimers::EXPONENTIAL;
     }
 
     /// Returns the time of the next scheduled network action.
@@ -198,7 +172,7 @@ impl Carrier {
     ) {
         self.flows.insert(side, Flow::new(now, from, to, None));
         self.next_idle_check.get_or_insert(now + IDLE_CHECK_INTERVAL);
-        self.schedule_step(now + self.syn_timers.timeout, ConnectTimeout(side));
+        self.schedule_step(now + CONNECT_TIMEOUT, ConnectTimeout(side));
         self.send(now, side, Segment::Syn, links);
     }
 

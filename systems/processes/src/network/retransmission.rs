@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{ACK_TIMEOUT, MIN_RTO, backoff};
+use netsplit_platform::tcp_timers::{ACK_TIMEOUT, MIN_RTO, backoff, syn_backoff};
 
 use super::carrier::{Carrier, ScheduledStep};
 use super::flow::{Segment, Side};
@@ -20,10 +20,10 @@ impl Carrier {
         flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = None);
 
         let is_syn_ack = flow.in_flight.front().is_some_and(|lost| matches!(lost.segment, Segment::SynAck));
-        let is_handshake = !flow.is_established || is_syn_ack && !self.repeats_syn_ack_early;
+        let is_handshake = !flow.is_established || is_syn_ack;
         // Each repeated SYN also repeats the SYN-ACK.
         let delay =
-            if is_handshake { self.syn_timers.backoff(flow.loss_count) } else { backoff(MIN_RTO, flow.loss_count) };
+            if is_handshake { syn_backoff(flow.loss_count) } else { backoff(MIN_RTO, flow.loss_count) };
         let retransmit_at = now + delay;
         flow.loss_count += 1;
         self.schedule_step(
@@ -124,7 +124,7 @@ impl Carrier {
         }
         for (side, peer) in probed_sides {
             let is_half_open = matches!(peer, Some(peer @ Side::Program(_)) if !self.flows.contains_key(&peer));
-            if is_half_open && !self.keeps_half_open_connections {
+            if is_half_open {
                 self.respond_from_kernel(now, side, Segment::Reset, links);
             }
         }

@@ -103,20 +103,13 @@ impl Engine {
 
     // Nodes and programs.
     forward! {
-            /// Makes runs independent of the host's resource limits, CPU features, user and checkout. Call it before adding
-            /// a node. The setting is an input to the run, like the seed.
-            ///
             /// Returns a description of each limit of the host that is lower than the limit that programs see. Fails if a
             /// limit is too low to start any program.
-            fn hide_host_details(&mut Engine) -> Result<Vec<String>, Error>;
-            /// Restores the differences from Linux with which the runs up to plan format 7 were recorded.
-            fn keep_legacy_behavior(&mut Engine);
-            /// Restores the differences from Linux with which the runs of plan format 8 were recorded.
-            fn keep_format_8_behavior(&mut Engine);
+            fn check_host_limits(&Engine) -> Result<Vec<String>, Error>;
             /// Kills a node's processes, and makes its next program get the ID of its first program. Empties its shared
             /// memory and the directories in `tmpfs`, except for the entries that lead to one of `mount_points`.
             fn reset_container(&mut Engine, node: NodeId, tmpfs: &[PathBuf], mount_points: &[PathBuf]) -> Result<(), Error>;
-    /// Adds an idle node. Its directory is named after the machine.
+            /// Adds an idle node. Its directory is named after the machine.
             fn add_node(&mut Engine, machine: Machine) -> Result<NodeId, Error>;
             /// Starts a program in a node's directory. The next [`Engine::run`] returns its first events.
             fn start(&mut Engine, node: NodeId, program: &Program) -> Result<(), Error>;

@@ -154,13 +154,6 @@ impl StreamCauses {
         });
     }
 
-    /// Records a frame that the network has lost, as the entry `log_index` of the message log.
-    pub(crate) fn record_loss(&self, frame: Outgoing, log_index: usize) {
-        if let Some(end) = &self.0 {
-            end.recorder.lock().add(frame.logged_at(log_index));
-        }
-    }
-
     /// Records that the current task has read the next bytes, and now reacts to them.
     pub(crate) fn record_read(&self, size_bytes: usize) {
         let Some(end) = &self.0 else { return };

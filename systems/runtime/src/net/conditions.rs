@@ -5,14 +5,12 @@
 //! hides duplicated and reordered segments, so those faults apply to datagrams and to the frames between peers instead.
 //! On a bandwidth-limited link, all data queues behind earlier data.
 
-mod legacy;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::SynTimers;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
@@ -67,11 +65,10 @@ impl Conditions {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeliveryOutcome {
     Delivered,
+    /// The packet is dropped, or discarded because its checksum is wrong.
     Lost,
     Duplicated,
     Reordered,
-    /// One bit is flipped. The number selects the bit.
-    Corrupted(u32),
     /// The message arrives after this additional delay.
     Delayed(Duration),
     /// The message arrives normally, and again after this delay.
@@ -79,11 +76,10 @@ pub(crate) enum DeliveryOutcome {
 }
 
 impl DeliveryOutcome {
-    /// Returns the additional delay of each copy of a packet that arrives. A corrupted packet fails its checksum and is
-    /// discarded.
+    /// Returns the additional delay of each copy of a packet that arrives.
     pub(super) fn packet_delays(self) -> Vec<Duration> {
         match self {
-            DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => Vec::new(),
+            DeliveryOutcome::Lost => Vec::new(),
             DeliveryOutcome::Delivered => vec![Duration::ZERO],
             DeliveryOutcome::Duplicated => vec![Duration::ZERO; 2],
             DeliveryOutcome::Reordered => vec![REORDER_DELAY],
@@ -142,9 +138,6 @@ pub struct LinkConditions {
     lost_segments: Arc<Mutex<Vec<LostSegment>>>,
     /// The kernel of each host, or `None` if the hosts use turmoil's own TCP.
     kernels: Option<Arc<Mutex<BTreeMap<String, Kernel>>>>,
-    /// Whether the kernels lose segments. In older plans, a loss delays a write or removes a frame instead.
-    has_lossy_kernels: bool,
-    pub(super) syn_timers: SynTimers,
 }
 
 /// The state of each link, keyed by sender and then by receiver.
@@ -169,7 +162,7 @@ impl LinkConditions {
     /// Gives each host a [`Kernel`]. Every host must then be started with [`crate::net::tcp::boot`].
     #[must_use]
     pub fn with_kernels(self) -> LinkConditions {
-        LinkConditions { kernels: Some(Arc::default()), has_lossy_kernels: true, ..self }
+        LinkConditions { kernels: Some(Arc::default()), ..self }
     }
 
     /// Returns the kernel of `host`, if the hosts have kernels.
@@ -177,7 +170,7 @@ impl LinkConditions {
         let mut kernels = self.kernels.as_ref()?.lock();
 
         // A kernel that referred to the kernels would never be freed.
-        let links = || self.has_lossy_kernels.then(|| LinkConditions { kernels: None, ..self.clone() });
+        let links = || LinkConditions { kernels: None, ..self.clone() };
         Some(kernels.entry(host.to_owned()).or_insert_with(|| Kernel::new(host, links())).clone())
     }
 
@@ -288,14 +281,12 @@ impl LinkConditions {
 
     /// Randomly chooses the outcome for a frame between peers.
     pub(crate) fn sample_frame_outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
-        let unit = if self.has_lossy_kernels { Unit::Frame } else { Unit::Datagram };
-        self.sample_outcome(from, to, unit).unwrap_or(DeliveryOutcome::Delivered)
+        self.sample_outcome(from, to, Unit::Frame).unwrap_or(DeliveryOutcome::Delivered)
     }
 
     /// Randomly decides whether a TCP segment is lost, or discarded because its checksum is wrong.
     pub(crate) fn loses_segment(&self, from: &str, to: &str) -> bool {
-        let outcome = self.sample_outcome(from, to, Unit::Segment);
-        matches!(outcome, Some(DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_)))
+        self.sample_outcome(from, to, Unit::Segment) == Some(DeliveryOutcome::Lost)
     }
 
     /// Chooses and counts the outcome for one message. Returns `None` if the link has no faults.
@@ -320,12 +311,13 @@ impl LinkConditions {
         } else if fault_occurs(conditions.reordering_permille, &mut counts.overtaken, is_message) {
             DeliveryOutcome::Reordered
         } else if is_packet && fault_occurs(conditions.corruption_permille, &mut counts.damaged, true) {
-            DeliveryOutcome::Corrupted(rng.random())
+            // Every bit fails the checksum.
+            let _flipped_bit: u32 = rng.random();
+            DeliveryOutcome::Lost
         } else if is_message
             && conditions.delay_permille > 0
             && fault_occurs(conditions.delay_permille, &mut counts.delayed, true)
         {
-            // The RNG is not used when the delay rate is zero, so stored plans without this fault replay unchanged.
             DeliveryOutcome::Delayed(Duration::from_millis(rng.random_range(DELAY_RANGE_MS)))
         } else if is_message
             && conditions.echo_permille > 0

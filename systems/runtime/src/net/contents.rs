@@ -49,9 +49,7 @@ impl MessageContents {
         if !self.is_outline {
             self.prefixes.extend_from_slice(&bytes[..length]);
         }
-
-        // Capsules store these hashes, and released ones hash a short payload beyond the limit as an empty one.
-        self.hashes.push(hash_bytes(0, if bytes.len() > MAX_PREFIX_BYTES { bytes } else { &bytes[..length] }));
+        self.hashes.push(hash_bytes(0, bytes));
     }
 
     /// Stores the full payload of the message at `log_index`, if it is longer than a prefix and the total limit allows.

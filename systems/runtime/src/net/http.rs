@@ -1,9 +1,6 @@
 //! An HTTP server and client for the simulated network. The client never retries, and its errors state whether a
 //! request may have taken effect.
 
-#[doc(hidden)]
-pub mod legacy;
-
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -41,7 +38,7 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
 
 /// Serves the requests of one connection.
 pub(crate) async fn serve_connection(stream: Stream, router: Router) {
-    let service = traced_service(&stream, legacy::with_older_responses(router, &stream.net));
+    let service = traced_service(&stream, router);
     let mut server = hyper::server::conn::http1::Builder::new();
     // The `Date` header reads the real clock.
     server.auto_date_header(stream.net.is_real());

@@ -61,11 +61,6 @@ impl HttpClient {
         self.idle_clients.lock().entry(port).or_default().push(client);
         response
     }
-
-    /// Creates a client with a separate connection pool whose requests time out after `timeout`.
-    pub(crate) fn with_timeout(&self, timeout: Duration) -> HttpClient {
-        HttpClient::new(self.net.clone(), timeout)
-    }
 }
 
 #[cfg(test)]

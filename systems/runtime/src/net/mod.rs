@@ -58,12 +58,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{MIN_RTO, SynTimers};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
-use crate::behavior::{Behavior, LATEST_FORMAT};
 use crate::causes::{CauseRecorder, ItemOperations, Outgoing, StreamCauses};
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
@@ -91,7 +89,6 @@ pub struct Net {
     http_port: u16,
     /// The parameters of the host's system. They are kept here because [`crate::node::Node`] cannot gain a field.
     pub(crate) parameters: Parameters,
-    plan_format: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -129,13 +126,6 @@ impl Net {
         matches!(self.backend, Backend::Real(None))
     }
 
-    pub(crate) fn syn_timers(&self) -> SynTimers {
-        match &self.backend {
-            Backend::Simulated { links, .. } => links.syn_timers,
-            Backend::Real(_) => SynTimers::default(),
-        }
-    }
-
     fn new(local_host: Arc<str>, backend: Backend) -> Net {
         Net {
             local_host,
@@ -145,7 +135,6 @@ impl Net {
             timeout_scale: 1,
             http_port: crate::node::HTTP_PORT,
             parameters: Parameters::DEFAULTS,
-            plan_format: LATEST_FORMAT,
         }
     }
 
@@ -154,21 +143,6 @@ impl Net {
     #[doc(hidden)]
     pub fn with_parameters(self, parameters: Parameters) -> Net {
         Net { parameters, ..self }
-    }
-
-    /// Makes the host behave as it does in plans of this format.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn with_plan_format(self, plan_format: u32) -> Net {
-        Net { plan_format, ..self }
-    }
-
-    /// Returns whether the host has `behavior`. In a new run, it has every behavior.
-    #[doc(hidden)]
-    pub fn has(&self, behavior: Behavior) -> bool {
-        // A plain turmoil simulation has no kernels, and none of the behaviors that came with them.
-        let needs_kernel = behavior.first_format() == Behavior::Kernels.first_format();
-        behavior.is_in(self.plan_format) && !(needs_kernel && self.is_legacy())
     }
 
     /// Sets the text that the host's HTTP server returns for `/`.
@@ -213,12 +187,6 @@ impl Net {
     /// Returns `true` if this handle uses real sockets.
     pub(crate) fn is_real(&self) -> bool {
         matches!(self.backend, Backend::Real(_))
-    }
-
-    /// Returns `true` in a plan before format 10, where sockets, nodes and the drop-in modules behave as they did when
-    /// the plan was recorded.
-    pub(crate) fn is_legacy(&self) -> bool {
-        !self.is_real() && self.kernel.is_none()
     }
 
     /// Returns the name of the local host.
@@ -280,10 +248,6 @@ impl Net {
 
         let connection = Connection { port: socket.ports()?.local, is_initiator: true };
         Ok(Stream::new(socket, connection, host.clone(), self.clone()))
-    }
-
-    fn delays_write(&self, to: &str) -> bool {
-        matches!(&self.backend, Backend::Simulated { links, .. } if links.delays_write(&self.local_host, to))
     }
 
     /// Adds a segment to the queue of the link to `to`, and returns the segment's state.
@@ -379,10 +343,8 @@ pub struct Stream {
 /// The state of the next segment to be written.
 #[derive(Debug)]
 enum SegmentState {
-    /// No fault has been chosen for the segment yet.
+    /// The segment has not reached the link yet.
     Undecided,
-    /// In a plan before format 11, the segment counts as lost until the timer fires.
-    AwaitingRetransmission(Pin<Box<Sleep>>),
     /// The segment is queued on a bandwidth-limited link until the given time. The timer periodically rechecks whether
     /// the limit still applies.
     Queued(Duration, Pin<Box<Sleep>>),
@@ -421,8 +383,8 @@ impl Stream {
         let ports = self.socket.ports()?;
         let local_ip = turmoil::lookup(&*self.net.local_host);
         let peer_ip = turmoil::lookup(&*self.peer);
-        let is_loopback = peer_ip.is_loopback() && !self.net.is_legacy();
-        Ok([(if is_loopback { peer_ip } else { local_ip }, ports.local).into(), (peer_ip, ports.remote).into()])
+        let source_ip = if peer_ip.is_loopback() { peer_ip } else { local_ip };
+        Ok([(source_ip, ports.local).into(), (peer_ip, ports.remote).into()])
     }
 
     /// Returns the port of the host that opened the connection.
@@ -453,21 +415,13 @@ impl Stream {
     }
 
     /// Returns a function that randomly chooses and records the outcome for each frame sent on this stream.
-    pub(crate) fn outcome_sampler(&self) -> impl Fn(&[u8], Outgoing) -> DeliveryOutcome + 'static {
-        let (net, peer, connection) = (self.net.clone(), self.peer.clone(), self.connection);
-        let causes = self.causes();
-        move |frame, origin| {
+    pub(crate) fn outcome_sampler(&self) -> impl Fn(&[u8]) -> DeliveryOutcome + 'static {
+        let net = self.net.clone();
+        let peer = self.peer.clone();
+        move |frame| {
             let Backend::Simulated { links, .. } = &net.backend else { return DeliveryOutcome::Delivered };
-            let outcome = links.sample_frame_outcome(&net.local_host, &peer);
-            if outcome == DeliveryOutcome::Lost {
-                if let Some(log_index) = net.record_event(&net.local_host, &peer, connection, MessageEvent::Lose, frame)
-                {
-                    causes.record_loss(origin, log_index);
-                }
-            } else {
-                links.traffic().record_frame(&net.local_host, &peer, frame);
-            }
-            outcome
+            links.traffic().record_frame(&net.local_host, &peer, frame);
+            links.sample_frame_outcome(&net.local_host, &peer)
         }
     }
 
@@ -475,14 +429,7 @@ impl Stream {
     fn poll_link(&mut self, cx: &mut Context<'_>, size_bytes: usize) -> Poll<()> {
         loop {
             self.segment_state = match &mut self.segment_state {
-                SegmentState::Undecided if !self.is_framed && self.net.delays_write(&self.peer) => {
-                    SegmentState::AwaitingRetransmission(Box::pin(tokio::time::sleep(MIN_RTO)))
-                }
                 SegmentState::Undecided => self.net.enqueue(&self.peer, size_bytes),
-                SegmentState::AwaitingRetransmission(sleep) => {
-                    ready!(sleep.as_mut().poll(cx));
-                    self.net.enqueue(&self.peer, size_bytes)
-                }
                 SegmentState::Queued(departure_time, poll_timer) => {
                     ready!(poll_timer.as_mut().poll(cx));
                     self.net.check_queue(&self.peer, *departure_time)

@@ -30,7 +30,6 @@ use std::sync::Arc;
 
 use rand_chacha::ChaCha8Rng;
 
-use crate::behavior::Behavior;
 #[doc(hidden)]
 pub use crate::compat::in_node::*;
 use crate::net::Net;
@@ -124,7 +123,7 @@ impl Node {
     /// Returns the incarnation number that follows the `stored` number, which is 0 on an empty disk.
     #[doc(hidden)]
     pub fn next_incarnation(&self, stored: u64) -> u64 {
-        if stored > 0 || !self.net.has(Behavior::UniqueIncarnations) {
+        if stored > 0 {
             return stored + 1;
         }
 

@@ -30,8 +30,6 @@ pub struct EmbeddedRedis {
     clock: Clock,
     /// Notified after a command if any key has a deadline.
     deadline_signal: Rc<Notify>,
-    /// Whether the restrictions of [`super::legacy`] apply.
-    is_legacy: bool,
     state_log: StateLog,
     /// What recovery did with an unfinished transaction, if the file had one.
     recovery_note: Option<String>,
@@ -60,7 +58,6 @@ impl EmbeddedRedis {
             disk,
             clock: Clock::default(),
             deadline_signal: Rc::default(),
-            is_legacy: false,
             state_log: StateLog::default(),
             recovery_note,
         })
@@ -70,13 +67,6 @@ impl EmbeddedRedis {
     #[must_use]
     pub fn with_clock(self, clock: Clock) -> EmbeddedRedis {
         EmbeddedRedis { clock, ..self }
-    }
-
-    /// Makes this server behave as plans before format 10 expect. It has no expiry and reports no unsupported commands.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_legacy_commands(self) -> EmbeddedRedis {
-        EmbeddedRedis { is_legacy: true, ..self }
     }
 
     /// Makes this server report the value of each key, and each unsupported command, to `monitor` under the name `host`.
@@ -90,11 +80,6 @@ impl EmbeddedRedis {
             state_log.report_decision(None, note.clone());
         }
         EmbeddedRedis { state_log, ..self }
-    }
-
-    /// Creates the session for a connection that was accepted after `index` other connections.
-    pub(super) fn new_session(&self, index: usize) -> Session {
-        if self.is_legacy { Session::legacy() } else { Session::with_index(index) }
     }
 
     /// Executes one command for a session and appends the encoded reply to `replies`. After an error, the command's
@@ -116,7 +101,6 @@ impl EmbeddedRedis {
         // An unsupported option of a queued command causes an error only at `EXEC`.
         let may_be_unsupported = matches!(output.reply, Reply::Error(_)) || output.reply == Reply::QUEUED;
         if may_be_unsupported
-            && !self.is_legacy
             && let Some(name) = unsupported::name_of(command)
         {
             self.state_log.report_unsupported_redis_command(name);

@@ -9,7 +9,7 @@ use super::connection::{self, ConnectionCommand};
 use super::keyspace::{Keyspace, Value};
 use super::reply::{CommandError, Reply};
 use super::session::Session;
-use super::{aof, handshake, legacy};
+use super::{aof, handshake};
 
 /// The Redis state machine, which owns the server's data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,12 +50,8 @@ impl ResolvedCommand {
 }
 
 /// Looks up a command and validates its argument count, so that it can be queued or run.
-fn resolve_command(session: &Session, command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
+fn resolve_command(command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
     let (name, args) = command.split_first().expect("a request has a command name");
-    if session.is_legacy {
-        legacy::check_name(name, args)?;
-    }
-
     let lowercase_name = String::from_utf8_lossy(name).to_ascii_lowercase();
     let resolved = match lowercase_name.as_str() {
         "exec" => ResolvedCommand::Exec,
@@ -120,7 +116,7 @@ impl Engine {
     ///
     /// Panics if `command` is empty. [`super::take_request`] never returns an empty command.
     pub fn execute(&mut self, session: &mut Session, command: &[Bytes]) -> CommandOutput {
-        let resolved = match resolve_command(session, command) {
+        let resolved = match resolve_command(command) {
             Ok(resolved) => resolved,
             Err(error) => return reply_without_log(reject_command(session, command, error)),
         };
@@ -137,12 +133,6 @@ impl Engine {
     /// Runs a command that has passed validation.
     fn run(&mut self, session: &mut Session, resolved: ResolvedCommand, command: &[Bytes]) -> CommandOutput {
         let args = &command[1..];
-        if session.is_legacy
-            && let Err(error) = legacy::check_options(&command[0], args)
-        {
-            return reply_without_log(error.into());
-        }
-
         let changes_before = self.keyspace.change_count();
         let result = match resolved {
             ResolvedCommand::Data(command) => (command.handler)(&mut self.keyspace, args),
@@ -171,7 +161,7 @@ impl Engine {
         let mut writes = Vec::new();
         let mut replies = Vec::new();
         for command in &transaction.queued_commands {
-            let resolved = resolve_command(session, command).expect("the command was validated when it was queued");
+            let resolved = resolve_command(command).expect("the command was validated when it was queued");
             let output = self.run(session, resolved, command);
             replies.push(output.reply);
             writes.extend_from_slice(&output.log);

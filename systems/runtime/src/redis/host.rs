@@ -60,7 +60,7 @@ pub async fn serve(net: Net, redis: EmbeddedRedis, fsync: FsyncPolicy) -> Result
             () = shutdown.signal.notified() => return Err(shutdown.error.take().expect("the error was stored before the host stopped")),
             stream = listener.accept() => stream?,
         };
-        let session = redis.new_session(connection_count);
+        let session = Session::with_index(connection_count);
         connection_count += 1;
 
         let (redis, shutdown) = (redis.clone(), shutdown.clone());

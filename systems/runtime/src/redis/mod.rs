@@ -11,7 +11,6 @@
 //! | `connection` | Implements the commands for transactions and watching. |
 //! | `handshake` | Implements the commands that client libraries send when they connect. |
 //! | `unsupported` | Recognizes the commands of a real Redis that this server lacks. |
-//! | `legacy` | Rejects the commands that older plans expect to fail. |
 //! | `session` | Tracks a connection's queued commands and watched keys. |
 //! | `engine` | Executes one command for one session. |
 //! | `display` | Formats stored values as text. |
@@ -68,7 +67,6 @@ mod glob;
 mod handshake;
 pub mod host;
 mod keyspace;
-mod legacy;
 mod reply;
 mod request;
 mod resp3;

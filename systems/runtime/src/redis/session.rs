@@ -11,8 +11,6 @@ use super::{Reply, resp3};
 pub struct Session {
     /// The number of connections that the server accepted before this connection.
     pub(super) index: usize,
-    /// Whether the restrictions of [`super::legacy`] apply.
-    pub(super) is_legacy: bool,
     pub(super) uses_resp3: bool,
     pub(super) transaction: Option<Transaction>,
     /// The commands that the last `EXEC` ran, which determine the types in its RESP3 reply.
@@ -36,13 +34,9 @@ impl Session {
         Session { index, ..Session::default() }
     }
 
-    pub(super) fn legacy() -> Session {
-        Session { is_legacy: true, ..Session::default() }
-    }
-
     /// Returns the connection to its initial state.
     pub(super) fn reset(&mut self) {
-        *self = Session { index: self.index, is_legacy: self.is_legacy, ..Session::default() };
+        *self = Session::with_index(self.index);
     }
 
     /// Appends the reply to the command `name` to `out`, in the protocol that the client has selected.

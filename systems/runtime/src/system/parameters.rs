@@ -127,10 +127,6 @@ pub fn parse_region_sizes(text: &str) -> Option<Vec<usize>> {
     text.split('-').map(|size| size.parse::<NonZeroU8>().ok().map(|size| usize::from(size.get()))).collect()
 }
 
-/// Makes a leader send news to a replica only with its next batch. Stored plans of format 4 need this.
-#[doc(hidden)]
-pub const BATCHED_REPLICATION: (&str, Value) = ("replication", Value::Word("batch"));
-
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parameters(pub &'static [(&'static str, Value)]);

@@ -7,7 +7,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use netsplit_runtime::behavior::Behavior;
 use tokio::sync::OnceCell;
 
 use super::broadcast::REDIS_CACHE;
@@ -104,8 +103,7 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
 /// Returns how long a node waits for the owner to execute a compare-and-set. The owner can start its last attempt
 /// late, and then needs three more round trips.
 fn cas_timeout(node: &Node) -> Duration {
-    let timeout = REQUEST_TIMEOUT * node.net.timeout_scale();
-    if node.net.has(Behavior::LongerCasTimeout) { 2 * timeout } else { timeout }
+    2 * REQUEST_TIMEOUT * node.net.timeout_scale()
 }
 
 #[derive(Clone)]

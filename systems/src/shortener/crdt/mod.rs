@@ -24,7 +24,6 @@ mod catalog;
 mod clock;
 mod counter;
 mod gossip;
-mod legacy;
 mod link;
 #[cfg(test)]
 mod merge_tests;
@@ -48,8 +47,6 @@ netsplit_runtime::hooks_of!("crdt");
 /// Serves links from this node's local replica.
 struct CrdtLinks {
     store: Store,
-    /// The rank of the target of a create or a claim.
-    create_rank: Rank,
 }
 
 #[async_trait]
@@ -58,7 +55,7 @@ impl Links for CrdtLinks {
         let pending_update = self.store.update(code, |link, dot| match link.winning_url() {
             Some(current_url) if current_url != url => Err(refused(current_url)),
             _ => {
-                link.add_target(dot, url, self.create_rank);
+                link.add_target(dot, url, Rank::Initial);
                 Ok(WriteResult::Done)
             }
         });
@@ -86,7 +83,7 @@ impl Links for CrdtLinks {
             if let Some(current_url) = link.winning_url() {
                 return Err(refused(current_url));
             }
-            link.add_target(dot, url, self.create_rank);
+            link.add_target(dot, url, Rank::Initial);
             Ok(WriteResult::Done)
         });
         pending_update.await

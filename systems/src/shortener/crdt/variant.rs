@@ -3,7 +3,7 @@
 use futures::future::try_join;
 
 use super::store::Store;
-use super::{CrdtLinks, gossip, legacy};
+use super::{CrdtLinks, gossip};
 use crate::net::http;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
@@ -35,7 +35,7 @@ pub(super) const CORRECT_CONFIG: VariantConfig =
 pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         let store = Store::open(&node, config)?;
-        let router = api::router(CrdtLinks { store: store.clone(), create_rank: legacy::create_rank(&node) });
+        let router = api::router(CrdtLinks { store: store.clone() });
         spawn(store.clone().compact_on_request());
         try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
     })

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_runtime::system::parameters::{
-    BATCHED_REPLICATION, Consequences, Design, Domain, Hazard, Parameter, Parameters, REGION, Value, Weakness,
+    Consequences, Design, Domain, Hazard, Parameter, Parameters, REGION, Value, Weakness,
 };
 
 use super::sentinel::MAX_FAILOVER_DELAY;
@@ -52,11 +52,13 @@ const DOWN_AFTER: Parameter = Parameter {
 };
 
 const REPLICATION: Parameter = Parameter {
-    name: BATCHED_REPLICATION.0,
+    name: "replication",
     about: "`stream` sends each write at once, as Redis does. `batch` first waits for the previous acknowledgment.",
     domain: Domain::Choice(&["stream", "batch"]),
     default: "stream if one of the six preceding parameters is changed, or is named in a comparison; otherwise batch",
 };
+
+const BATCHED_REPLICATION: (&str, Value) = (REPLICATION.name, Value::Word("batch"));
 
 /// The parameters that describe a Redis deployment, and therefore select Redis's kind of replication.
 const REDIS_SETTINGS: [Parameter; 6] = [WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, FSYNC];

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::causes;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
@@ -53,8 +52,6 @@ pub(super) struct Sentinel {
     last_reply_times: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
     /// The time until which this sentinel leaves the failover to the candidate that it voted for.
     defer_until: Arc<Mutex<Instant>>,
-    /// Whether a failover also waits for silent peers.
-    waits_for_all: bool,
 }
 
 impl Sentinel {
@@ -68,7 +65,6 @@ impl Sentinel {
             rng: node.rng.clone(),
             last_reply_times,
             defer_until,
-            waits_for_all: !node.net.has(Behavior::SkippedSilentPeers),
         }
     }
 
@@ -158,7 +154,7 @@ impl Sentinel {
     /// would only time out. Redis Sentinel does not wait for such nodes either.
     fn responsive_peers(&self, failed_primary: Option<&Arc<str>>) -> Vec<&Arc<str>> {
         let ping_period = PING_INTERVAL + PEER_TIMEOUT * self.peers.timeout_scale();
-        let is_responsive = |peer: &str| self.waits_for_all || !self.is_silent_for(peer, ping_period);
+        let is_responsive = |peer: &str| !self.is_silent_for(peer, ping_period);
         self.server.peers.iter().filter(|peer| Some(*peer) != failed_primary && is_responsive(peer)).collect()
     }
 

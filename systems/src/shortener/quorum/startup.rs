@@ -1,6 +1,5 @@
 //! Starts a node: recovers its replica, and connects the register to its peers and to the HTTP API.
 
-use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::parameters::Parameters;
 
 use super::coordinator::Coordinator;
@@ -48,7 +47,7 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
         }
-        if uses_hints && version_generator.has_restarted() && node.net.has(Behavior::AnnouncedRestarts) {
+        if uses_hints && version_generator.has_restarted() {
             coordinator.announce_restart();
         }
 

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use netsplit_runtime::behavior::Behavior;
 use serde::{Deserialize, Serialize};
 
 use crate::annotations::storage::{self, StoredValue};
@@ -74,8 +73,6 @@ pub(super) struct VersionGenerator {
     next_sequence: Arc<AtomicU64>,
     source: VersionSource,
     clock: Clock,
-    /// Whether a create gets an ordinary version, and can therefore undo an update.
-    has_overwriting_creates: bool,
 }
 
 impl VersionGenerator {
@@ -87,14 +84,12 @@ impl VersionGenerator {
     ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
         let (node_id, clock) = (node.id.clone(), node.clock.clone());
-        let has_overwriting_creates = !node.net.has(Behavior::CreatesRankLowest);
         Ok(VersionGenerator {
             node_id,
             incarnation,
             next_sequence: Arc::default(),
             source,
             clock,
-            has_overwriting_creates,
         })
     }
 
@@ -104,8 +99,7 @@ impl VersionGenerator {
 
     /// Returns the version for a create. It is lower than that of any update, because the create may have missed the link.
     pub(super) fn first_version(&self) -> Version {
-        let version = self.next_version(None);
-        if self.has_overwriting_creates { version } else { Version { time: FIRST_TIME, ..version } }
+        Version { time: FIRST_TIME, ..self.next_version(None) }
     }
 
     /// Returns the version for a new write. `latest_version` is the highest version that the writer has read.

@@ -41,8 +41,7 @@ with_optional_keys! {
         /// Whether the start of the main phase still has to be measured, because the config has services and does not set
         /// `startup_timeout`. netsplit fills this in.
         pub measure_startup: bool,
-        /// Whether time passes faster for programs that read the clock in a loop. netsplit fills this in. Capsules that
-        /// were recorded without it keep their timing.
+        /// Whether time passes faster for programs that read the clock in a loop. netsplit fills this in.
         pub accelerate_clock_polling: bool,
         /// Whether a DNS server resolves the host names. Otherwise, they are in `/etc/hosts`. netsplit fills this in.
         pub dns_server: bool,

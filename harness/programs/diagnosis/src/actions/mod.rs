@@ -1,13 +1,11 @@
 //! Detects actions that do not work as configured, such as a request with the wrong path or without a login. Also finds
 //! the actions that a program was handling when it crashed.
 
-mod legacy;
 mod refusals;
 
 use std::collections::BTreeMap;
 
 use netsplit_checker::{Event, Kind, Operation, Verdict};
-use netsplit_core::config::Behavior;
 use netsplit_core::config::application::actions::{Action, CLIENT_SETUP, SETUP};
 use netsplit_core::judge::CheckerResult;
 use netsplit_core::plan::case::Case;
@@ -147,7 +145,7 @@ impl<'r> ActionOutcomes<'r> {
         let completions = || self.completions.values().flatten();
         let retried_attempts: Vec<Completion<'r>> = completions().filter_map(retried_attempt).collect();
         let failures = retried_attempts.iter().chain(completions().filter(|completion| !completion.is_ok()));
-        let errors = failures.filter(|failure| !self.is_listed(failure)).filter_map(|failure| {
+        let errors = failures.filter(|failure| !failure.record.listed).filter_map(|failure| {
             Some(ServerError {
                 status: failure.record.status.filter(|status| *status >= 500)?,
                 invocation: failure.invocation,
@@ -160,7 +158,7 @@ impl<'r> ActionOutcomes<'r> {
 
     /// Returns whether the response has status 409, and the config does not list it.
     fn is_conflict(&self, completion: &Completion<'_>) -> bool {
-        !completion.is_ok() && completion.record.status == Some(409) && !self.is_listed(completion)
+        !completion.is_ok() && completion.record.status == Some(409) && !completion.record.listed
     }
 
     /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a
@@ -220,7 +218,7 @@ impl<'r> ActionOutcomes<'r> {
         let timeout = self.case.request_timeout();
         let is_failure = |completion: &&Completion<'_>| {
             !completion.is_response()
-                && !self.is_listed(completion)
+                && !completion.record.listed
                 && completion.event.time < completion.invocation.time + timeout
         };
         let failures: Vec<_> = undisturbed().filter(is_failure).collect();
@@ -233,15 +231,6 @@ impl<'r> ActionOutcomes<'r> {
             failures.len(),
             failures[0].describe()
         ))
-    }
-
-    /// Returns whether a step of the action lists the response in `refused` or `unknown`.
-    fn is_listed(&self, completion: &Completion<'_>) -> bool {
-        if self.case.has(Behavior::Evidence) {
-            completion.record.listed
-        } else {
-            legacy::is_listed(self.case, completion)
-        }
     }
 
     fn actions(&self) -> impl Iterator<Item = (&str, &[Completion<'r>])> {

@@ -61,7 +61,7 @@ fn may_hold_data(path: &str) -> bool {
     !path.starts_with("/var/log/") && !["log", "logs", "tmp", "run", "node_modules", ".venv", "vendor"].contains(&name)
 }
 
-/// Returns whether `event` is a fault of one of `stores`. The events of older plans do not list their hosts.
+/// Returns whether `event` is a fault of one of `stores`. An event that lists no hosts may affect any host.
 fn affects_store(event: &Event, stores: &[&str]) -> bool {
     let is_store = |host: &Value| host.as_text().is_some_and(|host| stores.contains(&host));
     matches!(event.process, Actor::Other(_)) && event.key.as_list().is_none_or(|hosts| hosts.iter().any(is_store))

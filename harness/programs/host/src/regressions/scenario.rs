@@ -84,10 +84,7 @@ pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfi
         ..Config::default()
     };
     let fresh = Case::generate(stored.seed, &config, registry)?.plan;
-    // A server's bug can depend on the exact timing, which another format changes. Rules and logins need the newest one.
-    let has_logins = new.application.all_actions().next().is_some() || !new.application.values.is_empty();
-    let format = if new.is_application() || has_logins { fresh.format } else { stored.format };
-    let mut plan = Plan { format, cluster: fresh.cluster.clone(), ..stored.clone() };
+    let mut plan = Plan { cluster: fresh.cluster.clone(), ..stored.clone() };
     if old.all_nodes() != new.all_nodes() {
         adopt_nodes(&mut plan, &fresh);
     }

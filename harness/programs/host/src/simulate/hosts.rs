@@ -52,8 +52,7 @@ impl ProgramHosts {
     /// Returns the programs, unless the connections between the nodes belong to simulated kernels, as those from Rust nodes
     /// to a real Redis do.
     fn connection_owner(&self) -> Option<&Programs> {
-        let plan = &self.state.case.plan;
-        self.programs.as_ref().filter(|_| plan.cluster.is_some() || !plan.has_kernels())
+        self.programs.as_ref().filter(|_| self.state.case.plan.cluster.is_some())
     }
 
     /// Returns the programs and the node index of `host`, if the host runs a real program.
@@ -108,12 +107,6 @@ impl Machines for ProgramHosts {
         match self.find_program(host) {
             Some((programs, node_index)) => programs.flip_bit(node_index, at_permille, bit),
             None => self.state.hosts.flip_bit(host, at_permille, bit),
-        }
-    }
-
-    fn reconnected(&mut self, a: &str, b: &str) {
-        if let Some(programs) = self.programs.as_ref().filter(|_| !self.state.case.has_kernels()) {
-            programs.lose_connections(a, b);
         }
     }
 

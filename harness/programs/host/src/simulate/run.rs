@@ -120,7 +120,7 @@ impl Driver for ProgramRun<'_> {
         };
         hosts.start(sim);
 
-        if state.case.has_kernels() && state.case.plan.cluster.is_none() {
+        if state.case.plan.cluster.is_none() {
             netsplit_core::simulate::clients::start(sim, state);
             return hosts;
         }

@@ -164,7 +164,7 @@ impl Client for ActionClient {
 impl ActionClient {
     pub(super) fn new(state: Rc<RunState>, net: Net) -> ActionClient {
         ActionClient {
-            requests: ServiceClient::new(net, state.sender),
+            requests: ServiceClient::new(net, Sender::Action),
             state,
             record: ActionRecord::default(),
             last_attempt: None,
@@ -233,14 +233,10 @@ impl ActionClient {
             return result;
         }
 
-        if self.state.sender.is_current() {
-            sessions[0].expire(generations[0]);
-            // The action may have used a token from `[setup]`.
-            if !action.imports.is_empty() {
-                sessions[1].expire(generations[1]);
-            }
-        } else {
-            sessions[0].is_logged_in.set(false);
+        sessions[0].expire(generations[0]);
+        // The action may have used a token from `[setup]`.
+        if !action.imports.is_empty() {
+            sessions[1].expire(generations[1]);
         }
         result
     }
@@ -258,7 +254,7 @@ impl ActionClient {
             self.start_record(action, op);
             let result = self.perform(action, op, purpose, node).await;
             // A 403 response may have had another cause, and some setups cannot be repeated. The old login may still work.
-            if result.is_err() && self.record.refused && state.sender.is_current() && session.generation.get() > 0 {
+            if result.is_err() && self.record.refused && session.generation.get() > 0 {
                 session.complete_login();
                 return Ok(());
             }
@@ -319,7 +315,7 @@ impl ActionClient {
         self.shows_logout = false;
         self.state.note_deletion(action, op, &values);
         let mut execution = Execution { action, op, purpose, node, values, may_have_effect: false };
-        let mut has_same_account = purpose == RepeatedSetup && self.state.sender.is_current();
+        let mut has_same_account = purpose == RepeatedSetup;
         let mut has_logged_in = false;
         for (index, step) in
             action.steps.iter().enumerate().filter(|(_, step)| purpose != Renewal || step.is_part_of_login)
@@ -373,8 +369,7 @@ impl ActionClient {
 
     fn finish_with_error(&mut self, attempt: &Attempt, execution: &Execution<'_>) -> CallError {
         self.shows_logout = attempt.shows_logout;
-        let is_current = self.state.sender.is_current();
-        self.record.listed = attempt.is_listed && is_current;
+        self.record.listed = attempt.is_listed;
         if !execution.may_have_effect {
             self.state.deletions.borrow_mut().remove(&execution.op.number);
         }
@@ -385,7 +380,7 @@ impl ActionClient {
             Effect::None if execution.may_have_effect => {
                 Lost(format!("{reason} (an earlier request may have taken effect)"))
             }
-            Effect::None if self.record.refused || is_current && attempt.reply.is_some() => Refused(reason),
+            Effect::None if self.record.refused || attempt.reply.is_some() => Refused(reason),
             Effect::None => NotSent(reason),
             Effect::Applied | Effect::Unknown => Lost(reason),
         }
@@ -442,7 +437,6 @@ impl ActionClient {
             if let Some(status @ (500 | 501 | 505..)) = attempt.status
                 && !attempt.is_listed
                 && is_request
-                && self.state.sender.is_current()
             {
                 self.record.retried_error.get_or_insert((status, attempt.description));
             }
@@ -461,12 +455,12 @@ impl ActionClient {
                 (Task::Request(template), Some(node)) => {
                     let request = template.render(&execution.values)?;
                     let result = self.requests.send(&request, node, timeout).await;
-                    step.rules.classify_request(result, request.redis_words(), self.state.sender)
+                    step.rules.classify_request(result, request.redis_words())
                 }
                 (Task::Command(template), node) if node.is_some() || template.nodes.is_none() => {
                     let command = template.render(&execution.values, timeout)?;
                     let result = exec::run(command.on_node(node.map(|node| &**node))).await;
-                    step.rules.classify_command(result, self.state.sender)
+                    step.rules.classify_command(result)
                 }
                 _ => Attempt::failed(Effect::None, "the service has no node in this run".into()),
             })

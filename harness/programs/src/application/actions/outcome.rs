@@ -173,10 +173,9 @@ impl OutcomeRules {
         &self,
         result: Result<Response, SendError>,
         redis_words: &[String],
-        sender: Sender,
     ) -> Attempt {
         let reply = match result {
-            Ok(Response::Http(response)) => return self.classify_http(response, sender),
+            Ok(Response::Http(response)) => return self.classify_http(response),
             Ok(response) => Reply::Service(response),
             Err(SendError { error: CallError::NotSent(reason), .. }) => return Attempt::failed(Effect::None, reason),
             Err(SendError { error: CallError::Lost(reason), .. }) => return Attempt::failed(Effect::Unknown, reason),
@@ -205,7 +204,7 @@ impl OutcomeRules {
         Attempt { reply: Some(reply), ..Attempt::classified(listed, default_meaning, description) }
     }
 
-    fn classify_http(&self, response: HttpResponse, sender: Sender) -> Attempt {
+    fn classify_http(&self, response: HttpResponse) -> Attempt {
         let status = response.status;
         let body = response.text();
         let texts: Vec<&str> =
@@ -213,17 +212,17 @@ impl OutcomeRules {
         // A server often responds with one of these redirects after it has applied a request.
         let may_be_applied = response.redirects.iter().any(|redirect| redirect.status <= 303);
         let login_page =
-            self.login_pages.as_ref().and_then(|pages| pages.find_redirect(&response)).filter(|_| sender.is_current());
+            self.login_pages.as_ref().and_then(|pages| pages.find_redirect(&response));
         let detour = match &login_page {
             Some(page) => Some(format!("redirected to the login page {page}")),
-            None => response.describe_detour().filter(|_| sender.is_current()),
+            None => response.describe_detour(),
         };
         // These statuses ask for the request to be repeated, which does not matter for a read or for another site.
         let is_final_redirect =
             matches!(status, 307 | 308) && (response.method.is_safe() || response.leaves_application);
-        let equivalent_status = if is_final_redirect && sender == Sender::Action { 302 } else { status };
-        let default_meaning = match sender.classify_status(equivalent_status) {
-            ResponseClass::Ok if detour.is_some() || sender.is_current() && self.reports_error(&response) => {
+        let equivalent_status = if is_final_redirect { 302 } else { status };
+        let default_meaning = match Sender::Action.classify_status(equivalent_status) {
+            ResponseClass::Ok if detour.is_some() || self.reports_error(&response) => {
                 UNACKNOWLEDGED
             }
             ResponseClass::Ok => ACKNOWLEDGED,
@@ -239,23 +238,19 @@ impl OutcomeRules {
             {
                 UNACKNOWLEDGED
             }
-            REFUSED if may_be_applied && sender.is_current() => (Effect::Unknown, Handling::ExpectedRefusal),
+            REFUSED if may_be_applied => (Effect::Unknown, Handling::ExpectedRefusal),
             meaning => meaning,
         });
         let listed = self.find_match(None, &texts).or(by_status);
         let (effect, handling) = match listed.unwrap_or(default_meaning) {
-            meaning @ (_, Handling::ExpectedRefusal) if sender == Sender::Action => meaning,
+            meaning @ (_, Handling::ExpectedRefusal) => meaning,
             // No other 5xx response shows that the application works.
             meaning if status >= 500 && meaning != ACKNOWLEDGED => (meaning.0, Handling::Failed),
             meaning => meaning,
         };
         let is_unexpected = handling == Handling::UnexpectedRefusal;
-        let shows_logout = if sender.is_current() {
-            handling != Handling::Acknowledged && (response.is_unauthenticated() || login_page.is_some())
-                || is_unexpected && status == 403
-        } else {
-            is_unexpected && status == 401
-        };
+        let asks_for_login = response.is_unauthenticated() || login_page.is_some();
+        let shows_logout = handling != Handling::Acknowledged && asks_for_login || is_unexpected && status == 403;
         let description = summarize(detour.as_deref().unwrap_or(&body));
         Attempt {
             effect,
@@ -296,7 +291,7 @@ impl OutcomeRules {
     }
 
     /// Interprets the result of a command.
-    pub(super) fn classify_command(&self, result: ExecResult, sender: Sender) -> Attempt {
+    pub(super) fn classify_command(&self, result: ExecResult) -> Attempt {
         let output = match result {
             Ok(output) => output,
             Err(error) => {
@@ -315,12 +310,12 @@ impl OutcomeRules {
         let errors = if output.is_success() { "" } else { output.stderr.trim() };
         let description = match errors.lines().next_back() {
             None => summarize(&output.stdout),
-            Some(_) if sender.is_current() && errors.len() <= MAX_EXCERPT_CHARS => summarize(errors),
+            Some(_) if errors.len() <= MAX_EXCERPT_CHARS => summarize(errors),
             Some(last_line) => {
                 for line in errors.lines().take(MAX_LOGGED_LINES) {
                     tracing::warn!("a command failed: {}", netsplit_core::untrusted::sanitize(line, 500));
                 }
-                summarize(last_line) + if sender.is_current() { " (log.txt has the whole error)" } else { "" }
+                summarize(last_line) + " (log.txt has the whole error)"
             }
         };
         Attempt {

@@ -32,7 +32,6 @@ pub(super) struct RunState {
     /// The numbers of the `[setup]` operations that have not succeeded yet.
     pub(super) pending_setups: RefCell<BTreeSet<u32>>,
     pub(super) has_setup_failed: Cell<bool>,
-    pub(super) sender: Sender,
     /// The repetitions of `[setup]`.
     pub(super) setups: Vec<PlannedAction>,
     /// The repetitions that have yet to run because they are not in the plan. The first request performs them.
@@ -93,8 +92,7 @@ impl RunState {
     }
 
     pub(super) fn new(cluster: &ProgramCluster, run: &ClientRun<'_>) -> RunState {
-        let sender = Sender::for_action(run.plan_format);
-        let empty_jar = CookieJar::new(cluster.initial_clock_time().unwrap_or_default(), run.plan_format);
+        let empty_jar = CookieJar::new(cluster.initial_clock_time().unwrap_or_default());
         let named = |ops: &[Op], name| -> Vec<PlannedAction> {
             ops.iter().filter(|op| op.f == name).filter_map(PlannedAction::from_op).collect()
         };
@@ -102,7 +100,7 @@ impl RunState {
         let shape =
             WorkloadShape { nodes: run.nodes.to_vec(), clients: run.client_count, length: Duration::ZERO, rate: 1 };
         let unplanned = |name| {
-            if sender.is_current() && named(run.setup, name).is_empty() {
+            if named(run.setup, name).is_empty() {
                 named(&generate_phases(cluster, 0, &shape).setup, name)
             } else {
                 Vec::new()
@@ -111,7 +109,6 @@ impl RunState {
         let all = |name| [named(run.setup, name), unplanned(name)].concat();
         let to_session = |op: PlannedAction| (op.client, Session::new(&empty_jar, Some(op)));
         RunState {
-            sender,
             guessed_login_paths: super::login::guess_login_paths(&cluster.application),
             setups: all(SETUP),
             unplanned_setups: RefCell::new(unplanned(SETUP).into()),
@@ -151,7 +148,7 @@ impl RunState {
         object.retain(|name, _| {
             action.imports.contains(name) && action.object_placeholders().any(|part| part.key == *name)
         });
-        if action.is_deletion && !object.is_empty() && self.sender.is_current() {
+        if action.is_deletion && !object.is_empty() {
             self.deletions.borrow_mut().insert(op.number, object);
         }
     }

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::PROGRAMS_FORMAT;
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::deployment::ClientRun;
 use netsplit_core::recording::action_record::PlannedAction;
@@ -130,7 +129,6 @@ fn an_action_waits_for_a_value_and_survives_the_removal_of_its_source() {
     let state = RunState::new(
         &cluster,
         &ClientRun {
-            plan_format: PROGRAMS_FORMAT,
             client_count: 8,
             nodes: &cluster.all_nodes(),
             setup: &setup,
@@ -182,7 +180,7 @@ fn a_response_has_a_definite_outcome_only_if_it_proves_it() {
         (Err(CallError::Lost("sold out".into()).into()), Effect::Unknown, Handling::Failed),
     ] {
         let description = format!("{result:?}");
-        let attempt = rules.classify_request(result, &["set", "k", "v", "nx"].map(String::from), Sender::Action);
+        let attempt = rules.classify_request(result, &["set", "k", "v", "nx"].map(String::from));
         assert_eq!((attempt.effect, attempt.handling), (effect, handling), "{description}");
     }
 }
@@ -198,7 +196,7 @@ fn the_meaning_of_a_body_depends_on_the_request() {
     ] {
         let rules = OutcomeRules::parse(&toml::from_str(step).unwrap(), true, None).unwrap();
         let response = HttpResponse { method: "POST".parse().unwrap(), ..http_response(200, body) };
-        let attempt = rules.classify_request(Ok(Response::Http(response)), &[], Sender::Action);
+        let attempt = rules.classify_request(Ok(Response::Http(response)), &[]);
         assert_eq!(attempt.handling == Handling::Acknowledged, is_acknowledged, "{step}");
     }
 }
@@ -240,7 +238,7 @@ fn a_redirect_or_a_body_can_show_that_a_request_was_not_acknowledged() {
         (post(200, r#"{"success":false}"#), (Effect::Unknown, UnexpectedRefusal, false)),
         (post(200, r#"{"status":"pending","errors":[]}"#), (Effect::Applied, Acknowledged, false)),
     ] {
-        let attempt = rules.classify_request(Ok(Response::Http(response.clone())), &[], Sender::Action);
+        let attempt = rules.classify_request(Ok(Response::Http(response.clone())), &[]);
         assert_eq!((attempt.effect, attempt.handling, attempt.shows_logout), expected, "{response:?}");
     }
 }
@@ -250,18 +248,17 @@ fn only_a_new_plan_accepts_a_final_307_and_a_listed_500() {
     use Handling::{Acknowledged, ExpectedRefusal, Failed, UnexpectedRefusal};
     let rules = OutcomeRules::parse(&toml::from_str("refused = [503, 'taken']").unwrap(), true, None).unwrap();
     for (method, status, body, leaves_application, expected) in [
-        ("GET", 307, "", false, [UnexpectedRefusal, Acknowledged]),
-        ("POST", 308, "", true, [UnexpectedRefusal, Acknowledged]),
-        ("POST", 307, "", false, [UnexpectedRefusal, UnexpectedRefusal]),
-        ("POST", 500, "taken", false, [Failed, ExpectedRefusal]),
-        ("POST", 503, "", false, [Failed, ExpectedRefusal]),
-        ("POST", 500, "broken", false, [Failed, Failed]),
+        ("GET", 307, "", false, Acknowledged),
+        ("POST", 308, "", true, Acknowledged),
+        ("POST", 307, "", false, UnexpectedRefusal),
+        ("POST", 500, "taken", false, ExpectedRefusal),
+        ("POST", 503, "", false, ExpectedRefusal),
+        ("POST", 500, "broken", false, Failed),
     ] {
         let response =
             HttpResponse { method: method.parse().unwrap(), leaves_application, ..http_response(status, body) };
-        let classify =
-            |format| rules.classify_request(Ok(Response::Http(response.clone())), &[], Sender::for_action(format));
-        assert_eq!([9, 10].map(|format| classify(format).handling), expected, "{method} {status} {body}");
+        let attempt = rules.classify_request(Ok(Response::Http(response)), &[]);
+        assert_eq!(attempt.handling, expected, "{method} {status} {body}");
     }
 }
 

@@ -110,7 +110,6 @@ impl<'c> Evaluator<'c> {
             context,
             client,
             timeout: check.query_timeout(),
-            sender: Sender::for_action(context.case.format),
             expected_status: check.status,
             is_independent: check.status.is_some() || check.user.is_some() || has_own_credentials(check),
             logins: client_logins.unwrap_or_else(|| vec![setup_login]),
@@ -156,7 +155,7 @@ impl<'c> Evaluator<'c> {
     async fn evaluate_all(&mut self) -> Evaluation {
         self.evidence.start_evaluation();
         self.view.fingerprint = 0;
-        let mut tally = Tally::new(self.kind, self.session.sender.is_current());
+        let mut tally = Tally::new(self.kind);
         self.session.user = 0;
         while self.session.user < self.session.logins.len() {
             let keys = self.list_keys().await?;
@@ -202,7 +201,6 @@ impl<'c> Evaluator<'c> {
     async fn evaluate_listed_key(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Evaluation {
         let outcome = self.evaluate_key(node, key).await?;
         let may_be_removed = self.kind == CheckKind::Always
-            && self.session.sender.is_current()
             && matches!(self.sources.keys, KeySource::Query(_));
         if may_be_removed && outcome != Outcome::Holds && !self.list_keys().await?.contains(&key.cloned()) {
             return Ok(Outcome::Holds);
@@ -360,16 +358,13 @@ impl<'c> Evaluator<'c> {
     /// Compares the rows with the result of the `same_as` query on each of its replicas.
     async fn compare_with_other(&mut self, mut comparison: Comparison, key: Option<&Json>) -> Result<Comparison> {
         let other = self.sources.other.clone().expect("a `same_as` check has a second query");
-        if !self.session.sender.is_current() {
-            return self.compare_with_any(comparison, &other, &other.nodes, key).await;
-        }
         let mut replicas = other.nodes.clone();
         remove_dead_nodes(&mut replicas, self.session.context);
         if replicas.is_empty() {
             return Err(no_replica_error());
         }
-        for replica in replicas.chunks(1) {
-            comparison = self.compare_with_any(comparison, &other, replica, key).await?;
+        for replica in &replicas {
+            comparison = self.compare_with_replica(comparison, &other, replica.as_ref(), key).await?;
             if comparison.offense.is_some() {
                 break;
             }
@@ -377,17 +372,18 @@ impl<'c> Evaluator<'c> {
         Ok(comparison)
     }
 
-    /// Compares the rows with the result of `other` on the first of `nodes` that responds.
+    /// Compares the rows with the result of `other` on `replica`.
     ///
     /// A write between the two queries makes their results differ even if the services never disagree. A difference
     /// therefore counts in an `always` check only if both queries return the same results a second time.
-    async fn compare_with_any(
+    async fn compare_with_replica(
         &mut self,
         mut comparison: Comparison,
         other: &Source,
-        nodes: &[Option<Arc<str>>],
+        replica: Option<&Arc<str>>,
         key: Option<&Json>,
     ) -> Result<Comparison> {
+        let nodes = &[replica.cloned()];
         let rows = &comparison.rows;
         // The second query runs even after a cache miss, so that a mistake in that query is reported.
         let (other_reply, other_rows) = other.read_any(&mut self.session, nodes, key).await?;

@@ -151,9 +151,8 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
     let plan = &context.case.plan;
     let Some(cluster) = &plan.cluster else { return Ok(()) };
     let directory = ServiceDirectory::new(cluster, &plan.nodes);
-    let sender = Sender::for_action(plan.format);
     let clients: Vec<_> =
-        (0..MAX_CLIENTS).map(|_| Mutex::new(ServiceClient::new(context.net.clone(), sender))).collect();
+        (0..MAX_CLIENTS).map(|_| Mutex::new(ServiceClient::new(context.net.clone(), Sender::Action))).collect();
     let mut monitors = Vec::new();
     for ((kind, name, check), client) in cluster.application.checks().zip(clients.iter().cycle()) {
         let evaluator =
@@ -165,12 +164,12 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
         start: plan.main_phase().start,
         first_fault: plan.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min(),
         end: Duration::from_millis(plan.faults_end_ms()),
-        settled: sender.is_current().then(|| plan.settled_at()),
+        settled: plan.settled_at(),
         last_change: Cell::default(),
         clock_step: plan.largest_clock_step(),
         is_workload_finished: &|| context.is_workload_finished(),
     };
-    let final_actions = (sender.is_current() && plan.runs_actions() && !plan.finale.is_empty())
+    let final_actions = (plan.runs_actions() && !plan.finale.is_empty())
         .then(|| context.wait_for_final_actions());
     schedule::run(&mut monitors, &timeline, final_actions).await
 }

@@ -57,8 +57,8 @@ pub(super) struct Timeline<'t> {
     pub(super) first_fault: Option<Duration>,
     /// The end of the main phase, by which every fault has ended.
     pub(super) end: Duration,
-    /// The end of the settle time. `None` for a plan of format 6, whose checks neither wait nor look for evidence.
-    pub(super) settled: Option<Duration>,
+    /// The end of the settle time.
+    pub(super) settled: Duration,
     /// The last time at which a check saw other rows than before.
     pub(super) last_change: Cell<Duration>,
     /// The largest amount by which a fault sets a clock back.
@@ -77,7 +77,7 @@ impl Timeline<'_> {
 
     /// Waits for the end of the settle time, and beyond it while a backlog keeps changing the data.
     async fn wait_for_delayed_work(&self) {
-        let Some(settled) = self.settled else { return };
+        let settled = self.settled;
         let stable_time = STABLE_TIME.min(settled.saturating_sub(self.end));
         let deadline = || (self.last_change.get() + stable_time).clamp(settled, settled + MAX_SETTLE_EXTENSION);
         while self.now() < deadline() {
@@ -293,7 +293,7 @@ impl<'c> Monitor<'c> {
 
     /// Returns the delay between two evaluations. The application becomes idle after the main phase, so it can grow.
     fn interval(&self, timeline: &Timeline<'_>) -> Duration {
-        let is_settling = timeline.settled.is_some_and(|settled| timeline.now() < settled + MAX_SETTLE_EXTENSION);
+        let is_settling = timeline.now() < timeline.settled + MAX_SETTLE_EXTENSION;
         let max_interval = match self.check.every {
             _ if !is_settling => Duration::MAX,
             Some(every) => every.0,

@@ -53,7 +53,6 @@ pub(super) struct Session<'c> {
     /// The connections, which other checks may also use.
     pub(super) client: &'c Mutex<ServiceClient>,
     pub(super) timeout: Duration,
-    pub(super) sender: Sender,
     /// The status that the check expects, which is then never an obstacle.
     pub(super) expected_status: Option<u16>,
     /// Whether the check has its own credentials or expects a rejection, so that it must not borrow a client's cookies.
@@ -98,7 +97,7 @@ impl Session<'_> {
     /// with an empty result instead of a rejection.
     fn adopt_client_cookies(&mut self, request: &PreparedRequest) -> bool {
         let login = &self.logins[self.user];
-        if self.is_independent || !self.sender.is_current() || login.is_renewable() || login.has_cookies_for(request) {
+        if self.is_independent || login.is_renewable() || login.has_cookies_for(request) {
             return false;
         }
         login.of_clients().iter().any(|client| client.has_cookies_for(request)) && self.replace_login()
@@ -139,7 +138,7 @@ impl Session<'_> {
             };
             let reply = Reply { query, node: Some(node.clone()), status, content };
             let Status::Http(response) = &reply.status else { return Ok(reply) };
-            if !self.sender.is_current() || response.status >= 300 && self.expected_status == Some(response.status) {
+            if response.status >= 300 && self.expected_status == Some(response.status) {
                 return Ok(reply);
             }
             if response.status == 429 && throttled_count < MAX_THROTTLED_ATTEMPTS {

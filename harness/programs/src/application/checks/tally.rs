@@ -10,8 +10,6 @@ use super::{ErrorKind, Evaluation, EvaluationError, Outcome, bare_observation};
 /// The results so far.
 pub(super) struct Tally {
     kind: CheckKind,
-    /// Whether the remaining keys are tried after an error response. Plans of format 6 skip them.
-    is_thorough: bool,
     outcome: Option<Outcome>,
     error: Option<EvaluationError>,
 }
@@ -25,13 +23,13 @@ pub(super) enum Next {
 }
 
 impl Tally {
-    pub(super) fn new(kind: CheckKind, is_thorough: bool) -> Tally {
-        Tally { kind, is_thorough, outcome: None, error: None }
+    pub(super) fn new(kind: CheckKind) -> Tally {
+        Tally { kind, outcome: None, error: None }
     }
 
     pub(super) fn add(&mut self, evaluation: Evaluation) -> Next {
         match evaluation {
-            Ok(outcome @ Outcome::FailsUnlessDisturbed(_)) if self.is_thorough && self.kind == CheckKind::Always => {
+            Ok(outcome @ Outcome::FailsUnlessDisturbed(_)) if self.kind == CheckKind::Always => {
                 self.outcome = Some(outcome);
             }
             Ok(outcome) if (outcome == Outcome::Holds) == (self.kind == CheckKind::Sometimes) => {
@@ -39,11 +37,8 @@ impl Tally {
             }
             Ok(outcome) => drop(self.outcome.get_or_insert(outcome)),
             Err(error) => {
-                let affects_all_keys = match error.kind {
-                    ErrorKind::Unanswered | ErrorKind::Unreachable | ErrorKind::Misconfigured => true,
-                    ErrorKind::Unavailable | ErrorKind::Failed | ErrorKind::Rejected => !self.is_thorough,
-                    ErrorKind::Undecided | ErrorKind::Suspect | ErrorKind::Unfit => false,
-                };
+                let affects_all_keys =
+                    matches!(error.kind, ErrorKind::Unanswered | ErrorKind::Unreachable | ErrorKind::Misconfigured);
                 self.error = Some(error);
                 if affects_all_keys {
                     return Next::Replica;
@@ -55,9 +50,8 @@ impl Tally {
 
     pub(super) fn finish(self) -> Evaluation {
         match (self.outcome, self.error) {
-            (Some(Outcome::Holds), Some(error)) if self.is_thorough || self.kind == CheckKind::Eventually => Err(error),
+            (Some(Outcome::Holds) | None, Some(error)) => Err(error),
             (Some(outcome), _) => Ok(outcome),
-            (None, Some(error)) => Err(error),
             (None, None) if self.kind == CheckKind::Sometimes => {
                 Ok(Outcome::Fails(Box::new(bare_observation(String::new(), Mismatch::NoRows))))
             }
@@ -80,7 +74,7 @@ mod tests {
     fn an_error_for_one_key_neither_hides_a_later_key_nor_passes() {
         let error = Err(EvaluationError { kind: ErrorKind::Unavailable, ..EvaluationError::undecided("status 500") });
         for obstacle in [error, Ok(Outcome::FailsUnlessDisturbed(no_rows()))] {
-            let mut tally = Tally::new(CheckKind::Always, true);
+            let mut tally = Tally::new(CheckKind::Always);
             for evaluation in [Ok(Outcome::Holds), obstacle.clone(), Ok(Outcome::Holds)] {
                 assert_eq!(tally.add(evaluation), Next::Key);
             }

@@ -95,7 +95,7 @@ fn program_names<'w>(words: impl Iterator<Item = &'w str>) -> impl Iterator<Item
 
 #[cfg(test)]
 mod tests {
-    use netsplit_core::config::{PROGRAMS_FORMAT, ProgramCluster};
+    use netsplit_core::config::ProgramCluster;
     use serde_json::json;
 
     use super::*;
@@ -111,7 +111,7 @@ mod tests {
         let service =
             json!({ "mounts": { "/app": "apps/vote" }, "working_dir": "/app/src", "environment": { "PATH": "/own" } });
         let service: Service = serde_json::from_value(service).unwrap();
-        let path = ClusterView(&cluster).service_search_path(&service, Vec::new(), &cluster.mounts(PROGRAMS_FORMAT));
+        let path = ClusterView(&cluster).service_search_path(&service, Vec::new(), &cluster.mounts());
         let position = |suffix: &str| path.split(':').position(|dir| Path::new(dir).ends_with(suffix));
         assert_eq!(
             (position("own"), position("vote/.venv/bin"), position("other/.venv/bin")),

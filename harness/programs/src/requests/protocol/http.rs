@@ -4,7 +4,6 @@ use netsplit_core::recording::error_kinds::{ErrorKind, record_error_kind};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use crate::config_types::ClientVersion;
 use crate::requests::{
     AttemptError, AttemptResult, HttpResponse, RedirectTarget, RequestPurpose, ResponseClass, ResponseInterpreter,
     Sender, WriteEffect, excerpt, parse_embedded_json, reports_deferral,
@@ -25,7 +24,7 @@ fn classify_status(response: &HttpResponse, interpreter: &ResponseInterpreter<'_
         // A partial list would look like lost writes.
         206 if is_read => ResponseClass::Unknown,
         429 if is_read => ResponseClass::Refused,
-        status => Sender::for_table(interpreter.version).classify_status(status),
+        status => Sender::Table.classify_status(status),
     }
 }
 
@@ -79,7 +78,7 @@ pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &HttpRe
 
 /// Decides the effect of a write whose status reports success. `content` is the body or the selected header.
 fn write_effect(interpreter: &ResponseInterpreter<'_>, status: u16, content: Json) -> Result<WriteEffect, CallError> {
-    let ResponseInterpreter { request, purpose: intent, version, .. } = *interpreter;
+    let ResponseInterpreter { request, purpose: intent, .. } = *interpreter;
     let parsed_content = parse_embedded_json(content.clone())?;
     let has_no_content = parsed_content == "" || parsed_content.is_null() && request.header.is_none();
     if request.has_selector() {
@@ -90,7 +89,7 @@ fn write_effect(interpreter: &ResponseInterpreter<'_>, status: u16, content: Jso
     let has_no_result = has_no_result || parsed_content.as_array().is_some_and(Vec::is_empty);
     let is_printed_null = parsed_content.as_str().is_some_and(|text| PRINTED_NULLS.contains(&text.trim()));
     match intent {
-        _ if has_no_result || version != ClientVersion::Current => Ok(WriteEffect::Applied),
+        _ if has_no_result => Ok(WriteEffect::Applied),
         RequestPurpose::Write if is_printed_null => Ok(WriteEffect::Applied),
         RequestPurpose::Write if interpreter.allows_deferred_writes && reports_deferral(&parsed_content) => {
             Ok(WriteEffect::Applied)

@@ -10,11 +10,11 @@ use crate::engine::identity::{handle_credentials, handle_prctl};
 #[rustfmt::skip]
 pub(super) const PASSTHROUGH_SYSCALLS: &[S] = &[
     // memory
-    brk, munmap, mprotect, mremap, madvise, mincore, mlock, mlock2, munlock, mlockall, munlockall, membarrier, memfd_create,
+    brk, munmap, mprotect, mremap, madvise, mincore, munlock, munlockall, membarrier, memfd_create,
     pkey_alloc, pkey_free, pkey_mprotect, set_mempolicy, mbind, get_mempolicy, process_madvise,
     // Process and thread state
     arch_prctl, set_robust_list, get_robust_list, rt_sigprocmask, rt_sigreturn, rt_sigpending,
-    sigaltstack, restart_syscall, getrlimit, setrlimit, umask, personality,
+    sigaltstack, restart_syscall, umask, personality,
     sched_get_priority_max, sched_get_priority_min,
 ];
 
@@ -28,8 +28,12 @@ pub(super) const HANDLERS: &[(Handler, &[S])] = &[
     (handle_credentials, &[getuid, geteuid, getgid, getegid, getgroups, getresuid, getresgid, setuid, setgid, setreuid, setregid, setresuid,
         setresgid, setgroups, setfsuid, setfsgid, capget, capset]),
     (Engine::handle_identity, &[getpid, getppid, gettid, set_tid_address, pidfd_open, getpgrp, getpgid, setpgid, getsid, setsid, fork,
-        vfork, clone, clone3, prlimit64, sched_getaffinity, sched_setaffinity, sched_setscheduler, sched_setparam, sched_getattr,
-        sched_setattr, sched_getparam, sched_getscheduler, sched_rr_get_interval, getpriority, setpriority, ioprio_get, ioprio_set]),
+        vfork, clone, clone3, sched_getaffinity, sched_setaffinity, sched_setscheduler, sched_setparam, sched_getattr,
+        sched_setattr, sched_getparam, sched_getscheduler, sched_rr_get_interval, ioprio_get, ioprio_set]),
+    (Engine::handle_resource_limit, &[getrlimit, setrlimit, prlimit64]),
+    (Engine::handle_nice_value, &[getpriority, setpriority]),
+    // Whether memory can be locked depends on the user and on the host's limit, and locking has no visible effect.
+    (|_, _| Ok(Action::Return(0)), &[mlock, mlock2, mlockall]),
     (Engine::handle_wait, &[wait4, waitid]),
     (handle_prctl, &[prctl]),
     (Engine::handle_uname, &[uname]),

@@ -17,7 +17,7 @@ impl Engine {
             self.reopen_as_private_copy(call, call.fd())?;
         }
         let mut registers = self.translated_registers(call)?;
-        if matches!(call.number, S::chown | S::lchown | S::fchown | S::fchownat) && !self.is_legacy() {
+        if matches!(call.number, S::chown | S::lchown | S::fchown | S::fchownat) {
             // A node's only user owns all files. Its ID means nothing on the host, so the real owner stays the same.
             let owner_index = if call.number == S::fchownat { 2 } else { 1 };
             registers = arch::with_args(&registers, |args| args[owner_index..][..2].fill(u32::MAX.into()));

@@ -15,7 +15,7 @@ const EVENT_HEADER_BYTES: usize = 16;
 impl Engine {
     /// Handles `inotify_add_watch`, and records that the file is watched.
     pub(crate) fn handle_inotify_add_watch(&mut self, call: &Call) -> CallResult {
-        if !self.is_legacy() && is_inotify_fd(call, call.fd()) {
+        if is_inotify_fd(call, call.fd()) {
             let instance = Rc::downgrade(&self.copy_descriptor(call, call.fd())?);
             let Watchers(instances) = &mut self.node(call).disk.watchers;
             instances.retain(|known| known.strong_count() > 0 && !known.ptr_eq(&instance));

@@ -79,16 +79,12 @@ impl Engine {
             let inodes = &mut self.nodes[call.node.0].disk.inodes;
             let is_host_file =
                 if is_private { inodes.original_inode(private_device, inode).is_some() } else { !is_pseudo_fs(device) };
-            let inode = if is_host_file && self.hides_host_details {
+            let inode = if is_host_file {
                 self.host_entry_inode(call.node, &real_path, &name)
             } else if is_private {
-                inodes
-                    .original_inode(private_device, inode)
-                    .unwrap_or_else(|| inodes.virtual_inode(private_device, inode))
-            } else if is_pseudo_fs(device) {
-                offset
+                inodes.virtual_inode(private_device, inode)
             } else {
-                inode
+                offset
             };
             (offset, inode, d_type, name)
         };
@@ -112,16 +108,16 @@ impl Engine {
 }
 
 /// Encodes an entry as a `linux_dirent64`, or as the older `linux_dirent`, which has the type at the end.
-fn encode_dirent((offset, inode, d_type, name): &DirEntry, is_legacy: bool) -> Vec<u8> {
+fn encode_dirent((offset, inode, d_type, name): &DirEntry, has_type_last: bool) -> Vec<u8> {
     let length = (20 + name.len()).next_multiple_of(8);
     let mut record = [inode.to_le_bytes(), offset.to_le_bytes()].concat();
     record.extend((length as u16).to_le_bytes());
-    if !is_legacy {
+    if !has_type_last {
         record.push(*d_type);
     }
     record.extend(name);
     record.resize(length, 0);
-    if is_legacy {
+    if has_type_last {
         record[length - 1] = *d_type;
     }
     record

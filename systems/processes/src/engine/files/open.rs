@@ -12,7 +12,7 @@ use syscalls::Sysno as S;
 use super::statfs::mount_table;
 use crate::engine::paths::{TranslatedCall, open_flags, path_arguments};
 use crate::engine::vfs::Access;
-use crate::engine::{Action, Call, CallResult, Engine, ExitAction, Revision};
+use crate::engine::{Action, Call, CallResult, Engine, ExitAction};
 
 /// The directories that contain generated files.
 const SYSTEM_DIRECTORIES: [&str; 3] = ["/proc", "/sys", "/etc"];
@@ -47,8 +47,7 @@ impl Engine {
             return self.redirect_open(call, path_arg.index, &captured_path, ExitAction::Restore);
         }
         let flags = open_flags(call)?;
-        if self.revision >= Revision::Format9
-            && self.is_link_to_output(call.node, &file)
+        if self.is_link_to_output(call.node, &file)
             && flags & NO_FOLLOW_FLAGS == 0
         {
             return self.reopen_output(call, flags);
@@ -88,7 +87,7 @@ impl Engine {
         if let Some(directory) = self.create_proc_listing(call, &name) {
             return self.redirect_open(call, path_arg_index, &directory, ExitAction::Restore).map(Some);
         }
-        let Some(content) = mount_table(path, self.is_legacy()).or_else(|| self.simulated_file_contents(call, &name))
+        let Some(content) = mount_table(path).or_else(|| self.simulated_file_contents(call, &name))
         else {
             return Ok(None);
         };
@@ -120,7 +119,7 @@ impl Engine {
 
     /// Writes a generated file that programs open instead of the host's file, and returns its inode.
     fn write_generated_file(&mut self, call: &Call, path: &Path, content: String) -> io::Result<u64> {
-        if path.as_os_str().as_bytes().ends_with(b"_maps") && self.hides_host_details && path.exists() {
+        if path.as_os_str().as_bytes().ends_with(b"_maps") && path.exists() {
             // Reading the memory map takes many calls, so another process may still have the old file open.
             fs::remove_file(path)?;
         } else if let Some(inode) = self.host_files.update_generated(path, &content)? {

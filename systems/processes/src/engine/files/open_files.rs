@@ -20,7 +20,7 @@ use syscalls::Sysno as S;
 use crate::Error;
 use crate::engine::descriptors::{FdInfo, descriptor_targets, read_fdinfo};
 use crate::engine::disk::mmap::parse_shared_mapping;
-use crate::engine::{Call, CallError, CallResult, Engine, ProcessId, Revision, Thread};
+use crate::engine::{Call, CallError, CallResult, Engine, ProcessId, Thread};
 
 /// A copy that a process does not use yet.
 #[derive(Debug)]
@@ -51,10 +51,10 @@ impl Engine {
         let processes = self.tasks.processes.iter().filter(|(id, process)| {
             process.node == call.node
                 && users.iter().all(|user| user.process != **id)
-                && (self.revision < Revision::Format9 || may_use(process.pid, original))
+                && may_use(process.pid, original)
         });
         let handle = open(copy, OFlag::O_PATH | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC, Mode::empty());
-        let handle = handle.ok().filter(|_| self.revision >= Revision::Format9).map(Rc::new);
+        let handle = handle.ok().map(Rc::new);
         let moves = processes.map(|(&process, _)| PendingMove {
             process,
             original: original.into(),

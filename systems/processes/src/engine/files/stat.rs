@@ -21,7 +21,7 @@ use super::listing::fnv1a;
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::portable::host_identity::{FIXED_TIMESTAMP, HostIdentity};
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
-use crate::engine::{Action, Call, CallResult, Engine, Revision, arch};
+use crate::engine::{Action, Call, CallResult, Engine, arch};
 
 /// The byte offsets of the fields in `struct stat` or `struct statx`. A pair holds an offset and a width.
 struct StatLayout {
@@ -79,9 +79,6 @@ const SYSTEM_DISK_DEVICE: u64 = 0x802;
 /// The device number of `/dev/shm`. `mariadbd` does not sync a log that is on this device.
 const MEMORY_DEVICE: u64 = 24;
 
-/// The device number of all new files in [legacy runs](Engine::keep_legacy_behavior).
-const NODE_DISK_DEVICE: u64 = 0x801;
-
 /// The inode of `/proc`.
 const PROC_ROOT_INODE: u64 = 1;
 
@@ -109,7 +106,7 @@ impl Engine {
         }
         let path_index = usize::from(matches!(call.number, S::newfstatat | S::statx));
         let path = call.memory().read_c_string(call.args[path_index]).unwrap_or_default();
-        let generated_file = if path.starts_with(b"/etc/") && !self.is_legacy() {
+        let generated_file = if path.starts_with(b"/etc/") {
             self.open_generated(call, path_index, &path)?
         } else {
             None
@@ -118,7 +115,7 @@ impl Engine {
             Some(Action::PassToKernelThen(registers, _)) => registers,
             _ => self.translated_registers(call)?,
         };
-        if call.number == S::statx && self.revision >= Revision::Format9 {
+        if call.number == S::statx {
             // The kernel may omit the fields that the mask lacks, and a file without timestamps looks like a host file.
             registers = arch::with_args(&registers, |args| args[3] |= u64::from(libc::STATX_BASIC_STATS));
         }
@@ -163,12 +160,8 @@ impl Engine {
 
     /// Replaces the fields of a `stat` result that would vary between runs.
     fn virtualize_stat(&mut self, call: &Call, layout: &StatLayout, bytes: &mut [u8]) {
-        for (owner_offset, host_id) in
-            layout.uid_and_gid.into_iter().zip([Uid::effective().as_raw(), Gid::effective().as_raw()])
-        {
-            if self.hides_host_details || read_field(bytes, (owner_offset, 4)) == u64::from(host_id) {
-                write_field(bytes, (owner_offset, 4), u64::from(VIRTUAL_UID));
-            }
+        for owner_offset in layout.uid_and_gid {
+            write_field(bytes, (owner_offset, 4), u64::from(VIRTUAL_UID));
         }
         let (device, inode) = (layout.device(bytes), read_field(bytes, (layout.inode, 8)));
         if let Some(&virtual_device) = PSEUDO_FS_DEVICES.get(&device) {
@@ -194,7 +187,7 @@ impl Engine {
             // as on overlayfs.
             let hidden_links = self.node(call).disk.journal.hidden_link_count(inode);
             let link_count = read_field(bytes, layout.link_count).saturating_sub(hidden_links);
-            let is_removed = link_count == 0 && self.revision >= Revision::Format9;
+            let is_removed = link_count == 0;
             let link_count = if file_type == libc::S_IFDIR && !is_removed { 1 } else { link_count };
             write_field(bytes, layout.link_count, link_count);
             write_field(bytes, (layout.inode, 8), identity.map_or(original_inode, |identity| identity.inode));
@@ -216,7 +209,6 @@ impl Engine {
             // Anonymous pipes and sockets are not on a disk.
             libc::S_IFIFO | libc::S_IFSOCK if times.is_none() => 12,
             0 => 13,
-            _ if self.is_legacy() => NODE_DISK_DEVICE,
             _ if self.inspected_path(call).is_some_and(|path| self.nodes[call.node.0].is_in_memory(&path)) => {
                 MEMORY_DEVICE
             }

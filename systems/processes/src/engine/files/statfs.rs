@@ -3,7 +3,6 @@
 use std::os::unix::fs::MetadataExt;
 
 use super::stat::is_pseudo_fs;
-use crate::engine::vfs::NODE_DIR;
 use crate::engine::{Action, Call, CallResult, Engine};
 
 /// Every node has a 64 GiB disk. Half of it is in use before any program writes to it.
@@ -16,9 +15,8 @@ const EXT4_SUPER_MAGIC: u64 = 0xef53;
 const TMPFS_MAGIC: u64 = 0x0102_1994;
 
 /// The mounts of every node: device number, mount point, file system type and source.
-const MOUNTS: [(&str, &str, &str, &str); 6] = [
+const MOUNTS: [(&str, &str, &str, &str); 5] = [
     ("8:2", "/", "ext4", "/dev/sda2"),
-    ("8:1", NODE_DIR, "ext4", "/dev/sda1"),
     ("0:20", "/proc", "proc", "proc"),
     ("0:21", "/sys", "sysfs", "sysfs"),
     ("0:22", "/dev", "devtmpfs", "devtmpfs"),
@@ -26,8 +24,8 @@ const MOUNTS: [(&str, &str, &str, &str); 6] = [
 ];
 
 /// Returns the contents of a mount table such as `/proc/mounts`, or `None` if `path` is not a mount table.
-pub(super) fn mount_table(path: &[u8], has_node_disk: bool) -> Option<String> {
-    let mounts = MOUNTS.iter().filter(|(_, mount_point, ..)| has_node_disk || *mount_point != NODE_DIR);
+pub(super) fn mount_table(path: &[u8]) -> Option<String> {
+    let mounts = MOUNTS.iter();
     let lines: Vec<String> = match path {
         b"/proc/self/mountinfo" => {
             let lines = mounts.zip(21..).map(|((device, mount_point, fs_type, source), mount_id)| {

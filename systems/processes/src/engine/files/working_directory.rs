@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::libc::AT_FDCWD;
 
-use crate::engine::{Action, Call, CallResult, Engine, Revision};
+use crate::engine::{Action, Call, CallResult, Engine};
 
 /// The directory at which a relative path starts.
 pub(crate) struct StartDirectory {
@@ -49,7 +49,7 @@ impl Engine {
     /// Emulates `getcwd`, returning a path that is the same in every run.
     pub(crate) fn handle_getcwd(&mut self, call: &Call) -> CallResult {
         let directory = StartDirectory::find(call, AT_FDCWD).map_err(|_| Errno::ENOENT)?;
-        if self.revision >= Revision::Format9 && directory.is_removed() {
+        if directory.is_removed() {
             return Err(Errno::ENOENT.into());
         }
 

@@ -35,9 +35,9 @@ pub(crate) type HostIdentities = BTreeMap<(u64, u64), HostIdentity>;
 
 impl Engine {
     /// Returns the identity of the file that a `stat` call has found. Returns `None` if the file is neither a host file
-    /// nor a copy of a host file, or if the engine does not hide the host's details.
+    /// nor a copy of a host file.
     pub(crate) fn host_identity(&mut self, call: &Call, device: u64, inode: u64, mode: u32) -> Option<HostIdentity> {
-        if !self.hides_host_details || !matches!(mode & libc::S_IFMT, libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK) {
+        if !matches!(mode & libc::S_IFMT, libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK) {
             return None;
         }
         let node = &self.nodes[call.node.0];

@@ -79,7 +79,7 @@ pub(crate) fn reset_soft_limits() -> Result<(), Errno> {
 impl Engine {
     /// Describes the hard limits of the host that are lower than the limits that programs see. Fails if programs cannot
     /// start at all.
-    pub(super) fn check_host_limits(&self) -> Result<Vec<String>, Error> {
+    pub fn check_host_limits(&self) -> Result<Vec<String>, Error> {
         let mut descriptions = Vec::new();
         let other_limits = [(Resource::RLIMIT_NPROC, 'u')];
         for (resource, flag) in ENFORCED_LIMITS.into_iter().chain(other_limits) {
@@ -113,7 +113,7 @@ impl Engine {
     }
 
     /// Handles `getrlimit`, `setrlimit` and `prlimit64`.
-    pub(super) fn handle_resource_limit(&mut self, call: &Call) -> CallResult {
+    pub(crate) fn handle_resource_limit(&mut self, call: &Call) -> CallResult {
         let (pid, resource, new_limit, old_limit) = match call.number {
             S::getrlimit => (0, call.int_arg(0), None, Some(call.args[1])),
             S::setrlimit => (0, call.int_arg(0), Some(call.args[1]), None),
@@ -161,7 +161,7 @@ impl Engine {
 
     /// Handles `getpriority` and `setpriority` as for an unprivileged user. Calls for a group or a user apply to the
     /// caller.
-    pub(super) fn handle_nice_value(&mut self, call: &Call) -> CallResult {
+    pub(crate) fn handle_nice_value(&mut self, call: &Call) -> CallResult {
         let thread = match (call.int_arg(0), call.int_arg(1)) {
             (0, who) if who != 0 => self.tasks.thread_by_tid(self.tasks.host_tid(call.node, who)?),
             (0..=2, _) => self.tasks.threads.get(&call.thread),

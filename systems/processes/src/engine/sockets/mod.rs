@@ -91,7 +91,7 @@ impl Engine {
                 } else {
                     let has_ended =
                         self.sockets.connection(inode).is_some_and(|connection| connection.engine_stream.is_none());
-                    socket_addresses.1.filter(|_| !has_ended || self.is_legacy()).ok_or(Errno::ENOTCONN)?
+                    socket_addresses.1.filter(|_| !has_ended).ok_or(Errno::ENOTCONN)?
                 };
                 let socket_name = if is_netlink {
                     netlink::encode_netlink_address(self.process(call).virtual_pid)

@@ -10,7 +10,7 @@ use syscalls::Sysno as S;
 
 use super::buffers::{MessageBuffers, MsgHdrLayout};
 use super::try_send;
-use crate::engine::{Action, Call, CallResult, Engine, Registers, Revision, WatchedFd};
+use crate::engine::{Action, Call, CallResult, Engine, Registers, WatchedFd};
 
 /// The maximum number of bytes that one message of `sendmmsg` sends. The socket's buffer is smaller.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
@@ -33,8 +33,7 @@ fn has_name(call: &Call, header: u64) -> bool {
 impl Engine {
     /// Returns whether a call on a connection-oriented socket has a `msghdr` with an address that must be hidden.
     pub(super) fn has_message_address(&self, call: &Call, inode: u64) -> bool {
-        self.revision >= Revision::Format9
-            && self.sockets.by_inode.contains_key(&inode)
+        self.sockets.by_inode.contains_key(&inode)
             && message_headers(call).any(|header| has_name(call, header))
     }
 

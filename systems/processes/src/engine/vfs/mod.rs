@@ -111,8 +111,6 @@ pub(crate) struct FileSystem {
     pub(crate) detached_paths: BTreeSet<PathBuf>,
     /// The host's directories and symbolic links that were looked up. They are assumed not to change during a run.
     host_file_types: RefCell<BTreeMap<OsString, FileType>>,
-    /// Whether the node sees the same project in every checkout. See `project_files`.
-    pub(crate) hides_host_details: bool,
     package_roots: project_files::PackageRoots,
 }
 

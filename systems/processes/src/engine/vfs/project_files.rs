@@ -30,8 +30,7 @@ impl FileSystem {
 
     /// Returns whether a host file is a `__pycache__` directory of the project's own code, or a file in it.
     pub(super) fn is_project_bytecode(&self, logical_path: &Path) -> bool {
-        self.hides_host_details
-            && logical_path.iter().rev().take(2).any(|name| name == "__pycache__")
+        logical_path.iter().rev().take(2).any(|name| name == "__pycache__")
             && self.is_in_project(logical_path)
             && !self.is_installed(logical_path)
     }
@@ -48,7 +47,7 @@ impl FileSystem {
     /// Returns the path by which a script at a logical path starts `interpreter`.
     pub(crate) fn visible_interpreter(&self, script: &Path, interpreter: &[u8]) -> Vec<u8> {
         let path = Path::new(OsStr::from_bytes(interpreter));
-        if !self.hides_host_details || !self.is_in_project(script) || !path.is_absolute() {
+        if !self.is_in_project(script) || !path.is_absolute() {
             return interpreter.to_vec();
         }
         // A virtualenv that was copied with the checkout still names the interpreter of the original.

@@ -6,7 +6,7 @@ use super::Fixture;
 use crate::Engine;
 
 /// Each script starts in a directory that contains the file `d/f`.
-const SCRIPTS: [&str; 9] = [
+const SCRIPTS: [&str; 15] = [
     // Another process writes while this process waits.
     "import mmap; fd = os.open('d/f', 0); twin = os.dup(fd); view = mmap.mmap(fd, 0, prot=1); os.read(fd, 1)
 os.system('printf 123456 1<>d/f'); print(os.read(fd, 2), os.read(twin, 9), view[:], os.get_inheritable(fd))",
@@ -24,10 +24,6 @@ os.remove('d/f'); print(os.read(fd, 999))",
 attempt(fcntl.ioctl, client, termios.TIOCOUTQ, b'1234')
 with server.accept()[0] as peer: peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b'\\1' + bytes(7))
 time.sleep(0.3); attempt(client.getpeername)",
-];
-
-/// The scripts whose output also differs from Linux in the runs of plan format 8.
-const FORMAT_9_SCRIPTS: [&str; 6] = [
     "fd = os.open('d/f', 0); write('new', 'xyz'); os.rename('new', 'd/f'); fcntl.flock(fd, fcntl.LOCK_SH)
 print(os.read(fd, 9), os.fstat(fd).st_nlink)",
     // The child has not run yet when the file disappears.
@@ -55,13 +51,12 @@ fn fixture() -> Fixture {
     std::fs::write(host_dir.path().join("d/f"), "abc").unwrap();
     // The engine recognizes a host file by its age.
     std::thread::sleep(std::time::Duration::from_millis(30));
-    let mut fixture = Fixture { host_dir, ..Fixture::new() };
-    fixture.engine.hide_host_details().unwrap();
-    fixture
+    Fixture { host_dir, ..Fixture::new() }
 }
 
-fn assert_like_linux_except_with(scripts: &[&str], restore_old_behavior: fn(&mut Engine)) {
-    for script in scripts.iter().map(|script| format!("os.chdir(host)\n{script}")) {
+#[test]
+fn scripts_behave_as_on_linux() {
+    for script in SCRIPTS.iter().map(|script| format!("os.chdir(host)\n{script}")) {
         let linux_output = {
             let fixture = fixture();
             let mut command = Command::new(&fixture.python);
@@ -70,20 +65,7 @@ fn assert_like_linux_except_with(scripts: &[&str], restore_old_behavior: fn(&mut
         assert!(linux_output.status.success(), "{linux_output:?}");
         let expected = String::from_utf8(linux_output.stdout).unwrap();
         assert_eq!(fixture().run(0, &script), expected, "{script}");
-        let mut legacy = fixture();
-        restore_old_behavior(&mut legacy.engine);
-        assert_ne!(legacy.run(0, &script), expected, "{script}");
     }
-}
-
-#[test]
-fn scripts_behave_as_on_linux_except_in_legacy_runs() {
-    assert_like_linux_except_with(&SCRIPTS, Engine::keep_legacy_behavior);
-}
-
-#[test]
-fn scripts_behave_as_on_linux_except_in_format_8_runs() {
-    assert_like_linux_except_with(&FORMAT_9_SCRIPTS, Engine::keep_format_8_behavior);
 }
 
 #[test]

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::connections::Connections;
 use super::error::Kind;
-use super::legacy::LegacyClient;
 use super::redirect::{self, Policy};
 use super::timeouts::Timeouts;
 use super::{ClientBuilder, Error, IntoUrl, Method, Request, RequestBuilder, Response, Result};
@@ -21,7 +20,6 @@ struct Shared {
     /// The network on which the client was created, for tasks that have none.
     net: Option<Net>,
     connections: Connections,
-    legacy: Option<LegacyClient>,
 }
 
 macro_rules! request_methods {
@@ -52,12 +50,7 @@ impl Client {
 
     pub(super) fn with_settings(settings: ClientBuilder) -> Client {
         let net = current_context().ok().map(|context| context.net);
-        let legacy = net.clone().and_then(|net| LegacyClient::new(net, &settings));
-        Client(Arc::new(Shared { settings, net, connections: Connections::default(), legacy }))
-    }
-
-    pub(super) fn is_legacy(&self) -> bool {
-        self.0.legacy.is_some()
+        Client(Arc::new(Shared { settings, net, connections: Connections::default() }))
     }
 
     request_methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE, head HEAD);
@@ -86,9 +79,6 @@ impl Shared {
         for (name, value) in &self.settings.default_headers {
             request.headers.entry(name).or_insert_with(|| value.clone());
         }
-        if let Some(legacy) = &self.legacy {
-            return legacy.send(request).await;
-        }
 
         let net = match current_net() {
             Ok(net) => net,
@@ -105,7 +95,7 @@ impl Shared {
             request.url.set_fragment(None);
             requested_urls.push(request.url.clone());
             let response = self.connections.send(net, &self.settings, &request).await?;
-            let response = Response::streaming(response, request.url.clone(), timeouts);
+            let response = Response::new(response, request.url.clone(), timeouts);
 
             let Some(url) = policy.next_url(&response, &requested_urls)? else { return Ok(response) };
             redirect::retarget(&mut request, response.status(), url, self.settings.referer);

@@ -7,7 +7,6 @@ mod client_builder;
 mod connections;
 mod conversions;
 mod error;
-mod legacy;
 pub mod redirect;
 mod request;
 mod request_builder;

@@ -14,8 +14,6 @@ use super::{Body, Error, Method, Result, Url};
 pub struct Request {
     pub(super) method: Method,
     pub(super) url: Url,
-    /// The URL as the caller wrote it. Legacy plans send it without normalizing it.
-    pub(super) url_text: String,
     pub(super) headers: HeaderMap,
     pub(super) body: Option<Body>,
     pub(super) timeout: Option<Duration>,
@@ -24,7 +22,7 @@ pub struct Request {
 impl Request {
     /// Creates a request without headers or a body.
     pub fn new(method: Method, url: Url) -> Request {
-        Request { method, url, url_text: String::new(), headers: HeaderMap::new(), body: None, timeout: None }
+        Request { method, url, headers: HeaderMap::new(), body: None, timeout: None }
     }
 
     /// Returns the method.
@@ -82,7 +80,6 @@ impl Request {
         Some(Request {
             method: self.method.clone(),
             url: self.url.clone(),
-            url_text: self.url_text.clone(),
             headers: self.headers.clone(),
             body: self.body.as_ref().map(|body| Body(body.0.clone())),
             timeout: self.timeout,

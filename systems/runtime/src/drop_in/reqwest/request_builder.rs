@@ -21,10 +21,8 @@ pub struct RequestBuilder {
 
 impl RequestBuilder {
     pub(super) fn new(client: Client, method: Method, url_text: &str) -> RequestBuilder {
-        let request =
-            url_text.into_url().map(|url| Request { url_text: url_text.to_owned(), ..Request::new(method, url) });
-        let builder = RequestBuilder { client, request };
-        if builder.client.is_legacy() { builder } else { builder.move_credentials_to_header() }
+        let request = url_text.into_url().map(|url| Request::new(method, url));
+        RequestBuilder { client, request }.move_credentials_to_header()
     }
 
     fn move_credentials_to_header(mut self) -> RequestBuilder {
@@ -112,9 +110,8 @@ impl RequestBuilder {
     }
 
     fn typed_body(self, content_type: &'static str, body: Result<String>) -> RequestBuilder {
-        let is_legacy = self.client.is_legacy();
         self.modify(|request| {
-            if is_legacy || !request.headers.contains_key(CONTENT_TYPE) {
+            if !request.headers.contains_key(CONTENT_TYPE) {
                 request.headers.append(CONTENT_TYPE, HeaderValue::from_static(content_type));
             }
             request.body = Some(body?.into());

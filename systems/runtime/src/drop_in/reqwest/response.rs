@@ -2,7 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 use futures::Stream;
-use http_body_util::{BodyExt, Either, Full};
+use http_body_util::BodyExt;
 use hyper::body::{Body, Incoming};
 use serde::de::DeserializeOwned;
 
@@ -14,18 +14,14 @@ use super::{Error, Result, StatusCode, Url, Version};
 /// An HTTP response, whose body may still be arriving.
 #[derive(Debug)]
 pub struct Response {
-    inner: hyper::Response<Either<Incoming, Full<Bytes>>>,
+    inner: hyper::Response<Incoming>,
     url: Url,
     timeouts: Timeouts,
 }
 
 impl Response {
-    pub(super) fn streaming(response: hyper::Response<Incoming>, url: Url, timeouts: Timeouts) -> Response {
-        Response { inner: response.map(Either::Left), url, timeouts }
-    }
-
-    pub(super) fn complete(response: hyper::Response<Bytes>, url: Url) -> Response {
-        Response { inner: response.map(Full::new).map(Either::Right), url, timeouts: Timeouts::start(None, None) }
+    pub(super) fn new(inner: hyper::Response<Incoming>, url: Url, timeouts: Timeouts) -> Response {
+        Response { inner, url, timeouts }
     }
 
     /// Returns the status code.

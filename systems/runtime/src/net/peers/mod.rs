@@ -188,9 +188,10 @@ impl Links {
         let link = self.by_peer.lock().entry(peer.clone()).or_default().clone();
         let mut link = link.lock().await;
 
-        // Legacy plans were recorded with links that ignore the requests of callers who have given up.
-        let is_overdue = |connection: &Connection| !self.net.is_legacy() && connection.has_overdue_request();
-        if let Some(connection) = link.as_ref().filter(|connection| connection.is_open() && !is_overdue(connection)) {
+        if let Some(connection) = link.as_ref()
+            && connection.is_open()
+            && !connection.has_overdue_request()
+        {
             return Ok(connection.clone());
         }
         let stream = self.net.connect(peer, PEER_PORT, timeout).await?;

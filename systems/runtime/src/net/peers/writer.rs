@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::Frame;
 use crate::causes::{Outgoing, Parents, StreamCauses};
 use crate::net::conditions::DeliveryOutcome;
-use crate::net::frame::{HEADER_BYTES, encode};
+use crate::net::frame::encode;
 use crate::net::{Stream, message_log};
 
 /// The maximum time that a reordered frame is held back while it waits for a later frame to overtake it.
@@ -39,13 +39,6 @@ impl EncodedFrame {
         self.origin.held_since = Some(message_log::now());
         self
     }
-
-    /// Flips a bit of the body. A corrupted length would hide the next frame's start and break the whole connection.
-    fn corrupt(&mut self, bit_selector: usize) {
-        let body = &mut self.bytes[HEADER_BYTES..];
-        let bit_index = bit_selector % (body.len() * 8);
-        body[bit_index / 8] ^= 1 << (bit_index % 8);
-    }
 }
 
 /// The next event for the writer task.
@@ -73,7 +66,7 @@ impl FrameWriter {
 
     /// Writes frames until the connection fails or the outbox is dropped. A link fault is sampled for each frame except
     /// `Hello`.
-    pub(super) async fn run(mut self, mut frames: Frames, sample_outcome: impl Fn(&[u8], Outgoing) -> DeliveryOutcome) {
+    pub(super) async fn run(mut self, mut frames: Frames, sample_outcome: impl Fn(&[u8]) -> DeliveryOutcome) {
         loop {
             let due_frames = match self.next_event(&mut frames).await {
                 Event::Closed => break,
@@ -82,7 +75,7 @@ impl FrameWriter {
                     let encoded_frame = EncodedFrame::new(&frame, parents);
                     let outcome = match frame {
                         Frame::Hello { .. } => DeliveryOutcome::Delivered,
-                        _ => sample_outcome(&encoded_frame.bytes, encoded_frame.origin),
+                        _ => sample_outcome(&encoded_frame.bytes),
                     };
                     self.apply_outcome(encoded_frame, outcome)
                 }
@@ -118,10 +111,10 @@ impl FrameWriter {
     }
 
     /// Returns the frames to write now, and holds back the other frames.
-    fn apply_outcome(&mut self, mut frame: EncodedFrame, outcome: DeliveryOutcome) -> Vec<EncodedFrame> {
+    fn apply_outcome(&mut self, frame: EncodedFrame, outcome: DeliveryOutcome) -> Vec<EncodedFrame> {
         let mut duplicate = None;
         match outcome {
-            DeliveryOutcome::Lost => return Vec::new(),
+            DeliveryOutcome::Lost => unreachable!("loss strikes the segments of a frame, which TCP retransmits"),
             DeliveryOutcome::Reordered if self.reordered_frame.is_none() => {
                 self.reordered_frame = Some(frame.held());
                 return Vec::new();
@@ -132,7 +125,6 @@ impl FrameWriter {
             }
             DeliveryOutcome::Echoed(delay) => self.delay(frame.duplicate(), delay),
             DeliveryOutcome::Duplicated => duplicate = Some(frame.duplicate()),
-            DeliveryOutcome::Corrupted(bit_selector) => frame.corrupt(bit_selector as usize),
             DeliveryOutcome::Delivered | DeliveryOutcome::Reordered => {}
         }
         [frame].into_iter().chain(duplicate).chain(self.reordered_frame.take()).collect()

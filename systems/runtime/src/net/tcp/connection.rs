@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{ACK_TIMEOUT, HANDSHAKE_RTO, SynTimers, backoff};
+use netsplit_platform::tcp_timers::{ACK_TIMEOUT, CONNECT_TIMEOUT, HANDSHAKE_RTO, backoff, syn_backoff};
 use tokio::io::ReadBuf;
 
 use super::receiver::Receiver;
@@ -33,8 +33,6 @@ pub(super) struct Connection {
     pub(super) state: State,
     /// The fields that all outgoing segments share.
     pub(super) header: Header,
-    max_payload_bytes: usize,
-    syn_timers: SynTimers,
     sender: Sender,
     receiver: Receiver,
     /// The error that the next call returns.
@@ -54,12 +52,10 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Starts a handshake with the SYN or the SYN-ACK in `header`.
-    pub(super) fn new(header: Header, max_payload_bytes: usize, syn_timers: SynTimers) -> Connection {
+    pub(super) fn new(header: Header) -> Connection {
         Connection {
             state: State::Handshake,
             header,
-            max_payload_bytes,
-            syn_timers,
             sender: Sender::default(),
             receiver: Receiver::default(),
             error: None,
@@ -187,7 +183,7 @@ impl Connection {
             Kind::Data | Kind::Fin => {
                 self.establish(now);
                 self.sender.acknowledge(header.ack, now.saturating_sub(header.sent_at));
-                self.receiver.receive(now, header, payload, self.max_payload_bytes);
+                self.receiver.receive(now, header, payload);
 
                 if self.receiver.has_unread_bytes() || self.receiver.is_finished() {
                     self.read_waker.take().into_iter().for_each(Waker::wake);
@@ -240,7 +236,7 @@ impl Connection {
         }
         self.sender.waiting_since.get_or_insert(now);
         let delay = match self.header.kind {
-            Kind::Syn => self.syn_timers.backoff(self.sender.retry_count),
+            Kind::Syn => syn_backoff(self.sender.retry_count),
             _ => backoff(HANDSHAKE_RTO, self.sender.retry_count),
         };
         self.sender.retransmit_at = Some(now + delay);
@@ -251,7 +247,7 @@ impl Connection {
 
     fn transmit_data(&mut self, now: Duration, mut send: impl FnMut(&Header, &[u8])) {
         let header = Header { kind: Kind::Data, ack: self.receiver.ack(), sent_at: now, ..self.header };
-        while let Some(chunk) = self.sender.next_chunk(now, self.max_payload_bytes) {
+        while let Some(chunk) = self.sender.next_chunk(now) {
             send(&Header { kind: chunk.kind, sequence: chunk.sequence, ..header }, chunk.payload);
             self.receiver.ack_at = None;
         }
@@ -267,7 +263,7 @@ impl Connection {
     /// Returns the time at which the connection times out, unless the peer responds.
     fn give_up_at(&self) -> Option<Duration> {
         let timeout = match self.state {
-            State::Handshake => self.syn_timers.timeout,
+            State::Handshake => CONNECT_TIMEOUT,
             State::Established if self.is_orphan && self.sender.is_finished() => {
                 return Some(self.last_received_at + FIN_TIMEOUT);
             }

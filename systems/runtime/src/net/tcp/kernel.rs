@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use turmoil::net::UdpSocket;
 
 use super::connection::Connection;
-use super::segment::MAX_SEGMENT_BYTES;
+use super::segment::{MAX_SEGMENT_BYTES, ends_piece};
 use super::table::{ConnectionId, Table};
 use super::wire::Wire;
 use crate::net::conditions::LinkConditions;
@@ -26,8 +26,7 @@ pub struct Kernel(Arc<Shared>);
 
 struct Shared {
     host: String,
-    /// The faults of the links, or `None` in plan format 10.
-    links: Option<LinkConditions>,
+    links: LinkConditions,
     state: Mutex<State>,
     /// Wakes the timer task before its time.
     alarm: Notify,
@@ -79,7 +78,7 @@ pub fn boot<F: Future + 'static>(
 }
 
 impl Kernel {
-    pub(in crate::net) fn new(host: &str, links: Option<LinkConditions>) -> Kernel {
+    pub(in crate::net) fn new(host: &str, links: LinkConditions) -> Kernel {
         Kernel(Arc::new(Shared { host: host.to_owned(), links, state: Mutex::default(), alarm: Notify::new() }))
     }
 
@@ -162,8 +161,6 @@ impl Kernel {
         let state = &mut *self.lock();
         let wire = state.wire.get_or_insert_with(|| Wire::open(&self.0.host, self.0.links.clone()));
         wire.restart_clock();
-        state.table.max_payload_bytes = wire.max_payload_bytes();
-        state.table.syn_timers = wire.syn_timers();
         if std::mem::take(&mut state.has_lost_power) {
             wire.discard_datagrams();
         }
@@ -176,12 +173,9 @@ impl Kernel {
         let mut buffer = vec![0; MAX_SEGMENT_BYTES];
         while let Ok((size_bytes, source)) = socket.recv_from(&mut buffer).await {
             let datagram = &buffer[..size_bytes];
-            let ends_piece = self.with_wire(|table, now, wire| {
-                table.receive(now, source.ip(), datagram, wire);
-                wire.ends_piece(datagram)
-            });
+            self.with_wire(|table, now, wire| table.receive(now, source.ip(), datagram, wire));
 
-            if ends_piece {
+            if ends_piece(datagram) {
                 yield_now().await;
             }
         }
@@ -206,7 +200,7 @@ impl Kernel {
 
         while let Some((address, datagram)) = wire.receive_loopback(now) {
             state.table.receive(now, address, &datagram, wire);
-            if wire.ends_piece(&datagram) {
+            if ends_piece(&datagram) {
                 break;
             }
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::{Buf, BytesMut};
 use tokio::io::ReadBuf;
 
-use super::segment::{Ack, Header, Kind};
+use super::segment::{Ack, Header, Kind, MAX_PAYLOAD_BYTES};
 
 /// The size of the receive buffer. See `tcp_rmem` in `tcp(7)`.
 const BUFFER_BYTES: usize = 6 << 20;
@@ -38,14 +38,14 @@ impl Receiver {
     }
 
     /// Takes the payload and the FIN of a segment.
-    pub(super) fn receive(&mut self, now: Duration, header: &Header, payload: &[u8], max_payload_bytes: usize) {
+    pub(super) fn receive(&mut self, now: Duration, header: &Header, payload: &[u8]) {
         if payload.is_empty() && header.kind != Kind::Fin {
             return;
         }
 
         let is_routine = header.kind == Kind::Data
             && header.sequence == self.next
-            && payload.len() < max_payload_bytes
+            && payload.len() < MAX_PAYLOAD_BYTES
             && self.early.is_empty()
             && !self.is_full();
         let ack_at = if is_routine { delayed_ack_time(now) } else { now };

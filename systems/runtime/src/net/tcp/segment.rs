@@ -8,13 +8,15 @@ use bytes::Buf;
 /// is the most that arrives at once on a new connection.
 pub(super) const MAX_PAYLOAD_BYTES: usize = 10 * 1448;
 
-/// The maximum payload of a segment in plan format 10.
-pub(super) const FORMAT_10_PAYLOAD_BYTES: usize = 32 << 10;
-
 /// The maximum size of an encoded segment.
-pub(super) const MAX_SEGMENT_BYTES: usize = HEADER_BYTES + FORMAT_10_PAYLOAD_BYTES;
+pub(super) const MAX_SEGMENT_BYTES: usize = HEADER_BYTES + MAX_PAYLOAD_BYTES;
 
 pub(super) const HEADER_BYTES: usize = 2 + 2 * size_of::<u16>() + 5 * size_of::<u64>();
+
+/// Returns whether the readers get a turn after `datagram`. On Linux, they wake up while a large write is arriving.
+pub(super) fn ends_piece(datagram: &[u8]) -> bool {
+    datagram.len() == MAX_SEGMENT_BYTES
+}
 
 /// The purpose of a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::{Buf, BytesMut};
 use netsplit_platform::tcp_timers::{MIN_RTO, backoff};
 
-use super::segment::{Ack, Kind};
+use super::segment::{Ack, Kind, MAX_PAYLOAD_BYTES};
 
 /// The size of the send buffer. See `tcp_wmem` in `tcp(7)`.
 const BUFFER_BYTES: usize = 4 << 20;
@@ -103,7 +103,7 @@ impl Sender {
     /// Returns the next chunk to send at `now`, and keeps the timer running while anything is unacknowledged.
     ///
     /// After a timeout, only the first segment is sent until the peer acknowledges it.
-    pub(super) fn next_chunk(&mut self, now: Duration, max_payload_bytes: usize) -> Option<Chunk<'_>> {
+    pub(super) fn next_chunk(&mut self, now: Duration) -> Option<Chunk<'_>> {
         if self.acknowledged == self.end() {
             return None;
         }
@@ -126,7 +126,7 @@ impl Sender {
 
         let sequence = self.next;
         let start = usize::try_from(sequence - self.acknowledged).expect("the bytes are in the buffer");
-        let end = self.buffer.len().min(start + max_payload_bytes);
+        let end = self.buffer.len().min(start + MAX_PAYLOAD_BYTES);
         let is_last = self.fin.is_some() && end == self.buffer.len();
         self.next += (end - start) as u64 + u64::from(is_last);
 

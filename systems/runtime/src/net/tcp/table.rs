@@ -7,8 +7,6 @@ use std::ops::RangeInclusive;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::SynTimers;
-
 use super::connection::{Connection, State};
 use super::segment::{Ack, Header, Kind};
 use super::wire::Wire;
@@ -38,10 +36,6 @@ struct Listener {
 /// The TCP state of a host.
 #[derive(Debug, Default)]
 pub(super) struct Table {
-    /// The limit for the segments of new connections. The kernel sets it when it boots.
-    pub(super) max_payload_bytes: usize,
-    /// The timers of new connections, which the kernel also sets.
-    pub(super) syn_timers: SynTimers,
     connections: BTreeMap<ConnectionId, Box<Connection>>,
     listeners: BTreeMap<u16, Listener>,
     /// The local ports of the outgoing connections.
@@ -85,7 +79,7 @@ impl Table {
 
     fn insert(&mut self, peer: IpAddr, header: Header) -> ConnectionId {
         let id = ConnectionId { serial: header.serial, is_initiator: header.is_from_initiator, peer };
-        self.connections.insert(id, Box::new(Connection::new(header, self.max_payload_bytes, self.syn_timers)));
+        self.connections.insert(id, Box::new(Connection::new(header)));
         self.changed.insert(id);
         id
     }

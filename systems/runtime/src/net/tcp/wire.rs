@@ -7,11 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use netsplit_platform::tcp_timers::SynTimers;
 use tokio::time::Instant;
 use turmoil::net::{TcpListener, UdpSocket};
 
-use super::segment::{FORMAT_10_PAYLOAD_BYTES, HEADER_BYTES, Header, Kind, MAX_PAYLOAD_BYTES};
+use super::segment::{Header, Kind};
 use crate::causes::LostSegment;
 use crate::net::conditions::LinkConditions;
 use crate::net::message_log;
@@ -27,8 +26,7 @@ pub(super) struct Wire {
     pub(super) socket: Arc<UdpSocket>,
     pub(super) address: IpAddr,
     host: String,
-    /// The faults of the links, or `None` in plan format 10.
-    links: Option<LinkConditions>,
+    links: LinkConditions,
     /// The datagrams from this host to itself, with their arrival times and addresses.
     loopback: VecDeque<(Duration, IpAddr, Vec<u8>)>,
     /// The buffer in which each datagram is encoded.
@@ -39,7 +37,7 @@ pub(super) struct Wire {
 
 impl Wire {
     /// Opens the wire of the current host.
-    pub(super) fn open(host: &str, links: Option<LinkConditions>) -> Wire {
+    pub(super) fn open(host: &str, links: LinkConditions) -> Wire {
         let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, WIRE_PORT)).now_or_never().and_then(Result::ok);
         Wire {
             socket: Arc::new(socket.expect("the kernel starts before the process, and binding does not wait")),
@@ -62,19 +60,6 @@ impl Wire {
         self.boot_time.1 + self.boot_time.0.elapsed()
     }
 
-    pub(super) fn max_payload_bytes(&self) -> usize {
-        if self.links.is_some() { MAX_PAYLOAD_BYTES } else { FORMAT_10_PAYLOAD_BYTES }
-    }
-
-    pub(super) fn syn_timers(&self) -> SynTimers {
-        self.links.as_ref().map_or(SynTimers::EXPONENTIAL, |links| links.syn_timers)
-    }
-
-    /// Returns whether the readers get a turn after `datagram`. On Linux, they wake up while a large write is arriving.
-    pub(super) fn ends_piece(&self, datagram: &[u8]) -> bool {
-        self.links.is_some() && datagram.len() == HEADER_BYTES + MAX_PAYLOAD_BYTES
-    }
-
     /// Sends a segment. Returns `false` if no host has the address.
     pub(super) fn send(&mut self, now: Duration, address: IpAddr, header: &Header, payload: &[u8]) -> bool {
         header.encode(payload, &mut self.datagram);
@@ -88,9 +73,11 @@ impl Wire {
 
     /// Randomly decides whether the link to `address` loses a segment.
     fn loses(&self, now: Duration, address: IpAddr, header: &Header, payload: &[u8]) -> bool {
-        let Some(links) = self.links.as_ref().filter(|links| links.has_conditions()) else { return false };
+        if !self.links.has_conditions() {
+            return false;
+        }
         let Some(peer) = turmoil::reverse_lookup(address) else { return false };
-        if !links.loses_segment(&self.host, &peer) {
+        if !self.links.loses_segment(&self.host, &peer) {
             return false;
         }
 
@@ -102,7 +89,7 @@ impl Wire {
             _ => header.destination_port,
         };
         let connection = (port, header.is_from_initiator);
-        links.record_lost_segment(LostSegment { at: now, from: self.host.clone(), to: peer, connection });
+        self.links.record_lost_segment(LostSegment { at: now, from: self.host.clone(), to: peer, connection });
         true
     }
 

@@ -18,7 +18,6 @@ use bytes::Bytes;
 use super::keyspace::{Keyspace, List};
 use super::reply::CommandResult;
 use expiry::TimeFormat::{Ex, ExAt, Px, PxAt};
-pub(super) use string_options::sets_deadline;
 
 /// The implementation of a data command. The arguments exclude the command name.
 pub(super) type Handler = fn(&mut Keyspace, &[Bytes]) -> CommandResult;

@@ -56,8 +56,3 @@ impl<'a> StringOptions<'a> {
         if is_compatible { Ok(()) } else { Err(CommandError::SYNTAX) }
     }
 }
-
-/// Returns whether the options of a `SET` are well-formed and give the key a deadline.
-pub(in crate::redis) fn sets_deadline(options: &[Bytes]) -> bool {
-    StringOptions::parse("set", options).is_ok_and(|options| matches!(options.lifetime, Some(Lifetime::Limited(..))))
-}

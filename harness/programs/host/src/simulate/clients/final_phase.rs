@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use netsplit_checker::History;
-use netsplit_core::config::Behavior;
 use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::judge::run_checkers;
 use netsplit_core::plan::case::Case;
@@ -133,7 +132,7 @@ impl RecoveryPhase<'_> {
     async fn retry_failed_actions(&mut self) {
         let periods = healed_periods(self.case);
         let Some(first_period) = periods.first() else { return };
-        if !self.case.runs_actions() || !self.case.has(Behavior::ActionRetries) {
+        if !self.case.runs_actions() {
             return;
         }
 
@@ -145,7 +144,7 @@ impl RecoveryPhase<'_> {
 
     /// Returns the end of `recovery.within` after the last fault, unless the load continued long enough to test it.
     fn untested_bound(&self) -> Option<Duration> {
-        let bound = self.settings.within.filter(|_| self.case.has(Behavior::Evidence))?;
+        let bound = self.settings.within?;
         let time = healed_periods(self.case).last()?.start + bound;
         (time + MIN_LOAD_AFTER_BOUND > self.case.main_phase().end).then(|| time.max(self.load_end()))
     }

@@ -7,7 +7,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::Behavior;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, Plan};
 use netsplit_core::recording::action_record::ActionRecord;
@@ -129,7 +128,7 @@ async fn run_final_reads(task: &mut ClientTask, case: &Case, start_ms: u64) {
 /// Performs a final operation, and repeats it a few times if it is an action that is refused unexpectedly.
 async fn invoke_final(task: &mut ClientTask, plan: &Plan, node: &Arc<str>, op: &Op) -> Result<(), String> {
     task.invoke(node, op).await?;
-    if !plan.runs_actions() || !plan.has(Behavior::Evidence) {
+    if !plan.runs_actions() {
         return Ok(());
     }
 

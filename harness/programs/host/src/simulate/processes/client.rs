@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use netsplit_core::config::ClientVersion;
 use netsplit_core::plan::CLIENTS;
 use netsplit_core::plan::case::Case;
 use netsplit_programs::program_output::{LineBuffer, MAX_LINE_BYTES};
@@ -78,8 +77,7 @@ impl Programs {
             request_timeout,
             drain_timeout: request_timeout * DRAIN_TIMEOUT_FACTOR,
             lock_hold_time: cluster.and_then(|cluster| cluster.client.as_ref()?.hold).unwrap_or(DEFAULT_LOCK_HOLD_TIME),
-            restarts_after_info: cluster
-                .is_some_and(|config| config.client_version(case.plan.format) == ClientVersion::Format4Undated),
+            restarts_after_info: false,
             process: None,
             responder: None,
         }))

@@ -33,8 +33,6 @@ pub(super) enum ConnectionEvent {
     Shutdown,
     /// The program reset the connection.
     Reset,
-    /// The network lost the connection.
-    Lost,
 }
 
 /// The reason that a connection ended.
@@ -173,7 +171,6 @@ impl Programs {
                     close_half(open_halves)?;
                 }
                 ConnectionEvent::Reset => return Err(CloseReason::ResetByProgram),
-                ConnectionEvent::Lost => return Err(CloseReason::Broken),
             }
         }
         Err(CloseReason::Closed)

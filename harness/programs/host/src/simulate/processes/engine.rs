@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::config::node_program::{NodeProgram, client_address, node_address};
-use netsplit_core::config::{Behavior, Mounts};
+use netsplit_core::config::{Mounts};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
 use netsplit_core::recording::log::with_host;
@@ -120,11 +120,11 @@ pub(super) fn mounted_program(mounts: &Mounts, path: PathBuf) -> Program {
 
 /// Creates the deterministic engine with the settings that the plan's application needs.
 fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result<Engine, Error> {
-    let mut engine = portability::new_engine(plan.seed, dir, plan.format, date)?;
+    let mut engine = portability::new_engine(plan.seed, dir, date)?;
     if plan.deployment().has(|cluster| cluster.application.accelerate_clock_polling) {
         engine.accelerate_clock_polling();
     }
-    if plan.has(Behavior::Keepalive) && plan.recovery_settings().is_some() {
+    if plan.recovery_settings().is_some() {
         engine.set_keepalive_time(KEEPALIVE_SECONDS);
     }
     Ok(engine)
@@ -179,15 +179,6 @@ impl Programs {
             nodes.push(ProgramNode::new(&mut engine, identity, program, &mounts, machine)?.with_stdio());
         }
         let (mut transport, mut links) = (Carrier::default(), SimulatedLinks::new(case));
-        if !case.has(Behavior::Keepalive) {
-            transport.keep_half_open_connections();
-        }
-        if !case.has(Behavior::ProgramKernels) {
-            transport.repeat_syn_ack_early();
-        }
-        if !case.has(Behavior::LinearSynTimeouts) {
-            transport.use_exponential_syn_timers();
-        }
         for node in &nodes {
             transport.add_host(node.address, node.id);
             links.add_host(node.address, &node.name);
@@ -218,10 +209,9 @@ impl Programs {
             output_rate_limit: RateLimit::new(MAX_BYTES_PER_SECOND),
             _dir: dir,
         };
-        // Other configs keep the `/etc/hosts` with which their capsules were recorded.
         if let Some(config) = config.filter(|_| case.settings().has_services) {
             state.register_host_names(config);
-            state.load_prepared_disks(config, case.format)?;
+            state.load_prepared_disks(config)?;
         }
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }

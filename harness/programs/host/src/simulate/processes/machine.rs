@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::Behavior;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{DEFAULT_SYNC_LATENCY, to_millis};
 use netsplit_nemesis::Fault;
@@ -45,8 +44,7 @@ impl MachineState {
     pub(super) fn for_node(case: &Case, node: &String, machine: Machine) -> MachineState {
         // The `mid_sync` crashes of an application's own program happen between two file operations, because such a
         // program may never sync. The same applies to the server in a drill.
-        let is_own_program = case.has(Behavior::KillsBetweenFileCalls)
-            && case.deployment().has(|cluster| {
+        let is_own_program = case.deployment().has(|cluster| {
                 let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
                 let is_drill = netsplit_core::config::drills::find(&case.nemesis).is_some();
                 (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
@@ -61,7 +59,7 @@ impl MachineState {
         MachineState {
             kill_windows: kills.map(|step| step.at_ms..step.latest_start_ms(case.length_ms)).collect(),
             // The exercises promise that the files that a server with an `api` creates at its first start are durable.
-            needs_startup_sync: has_api && case.has(Behavior::StartupSync),
+            needs_startup_sync: has_api,
             ..MachineState::new(machine, case.sync_latency(node), case.main_phase().start)
         }
     }

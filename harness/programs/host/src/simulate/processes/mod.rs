@@ -31,7 +31,6 @@
 //! | `traces` | Connects the programs to a packet capture and to system call logs |
 //! | `debugger` | Exposes the crashes of programs and the gdb server |
 //! | `platform_support` | Checks whether this machine can run real programs |
-//! | `legacy` | Breaks connections after a partition in older plans |
 
 mod assertions;
 mod client;
@@ -43,7 +42,6 @@ mod faults;
 mod files;
 mod health_checks;
 mod host;
-mod legacy;
 mod links;
 mod log;
 mod machine;

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_core::config::Behavior;
 use netsplit_core::plan::Plan;
 use netsplit_core::untrusted::sanitize;
 use netsplit_diagnosis::recovery::periods::healed_periods;
@@ -42,8 +41,6 @@ pub(crate) struct RecoveryWatch(Rc<RefCell<WatchState>>);
 struct WatchState {
     /// The time from which abandoned requests are held open, or `None` if they never are.
     hold_from: Option<Duration>,
-    /// Whether the plan is so old that a request counts as open after the program has shut down the connection.
-    ignores_shutdown: bool,
     abandoned_count: u64,
     /// The requests that are held open, keyed by their position among the abandoned requests.
     open_requests: BTreeMap<u64, OpenRequest>,
@@ -83,18 +80,8 @@ impl RecoveryWatch {
     pub(super) fn new(plan: &Plan) -> RecoveryWatch {
         let is_enabled = plan.recovery_settings().is_some_and(|settings| !settings.allow_hung_requests)
             && !leaves_half_open_connections(&plan.schedule);
-        let hold_from = if !is_enabled {
-            None
-        } else if plan.has(Behavior::Evidence) {
-            Some(plan.main_phase().start)
-        } else {
-            healed_periods(plan).first().map(|period| period.outage_start)
-        };
-        RecoveryWatch(Rc::new(RefCell::new(WatchState {
-            hold_from,
-            ignores_shutdown: !plan.has(Behavior::Containers),
-            ..WatchState::default()
-        })))
+        let hold_from = is_enabled.then(|| plan.main_phase().start);
+        RecoveryWatch(Rc::new(RefCell::new(WatchState { hold_from, ..WatchState::default() })))
     }
 
     /// Records that a node ran during a simulation step.
@@ -181,7 +168,9 @@ impl ConnectionWatch {
     /// Registers the pending request as open. Returns `None` if there is no complete request, or if it is not sampled.
     fn hold_open(&self) -> Option<()> {
         let (state, request) = (&mut *self.watch.as_ref()?.0.borrow_mut(), &mut *self.request.borrow_mut());
-        state.hold_from.filter(|time| now() >= *time && (!request.follows_shutdown || state.ignores_shutdown))?;
+        if now() < state.hold_from? || request.follows_shutdown {
+            return None;
+        }
         let line = parse_complete_request(&request.prefix, request.size_bytes)?;
         state.abandoned_count += 1;
         let key = state.abandoned_count;

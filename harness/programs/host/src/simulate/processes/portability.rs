@@ -1,30 +1,24 @@
-//! Hides the details of the host from the programs of new plans, so that their capsules replay on other machines.
+//! Hides the details of the host from the programs, so that capsules replay on other machines.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Once;
 use std::time::Duration;
 
-use netsplit_core::config::Behavior;
 use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::notice;
 use netsplit_core::plan::Plan;
 use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
 
-/// Creates the engine for a plan of the given format, with its clocks at `date` if that is given. Warns once if the
+/// Creates an engine, with its clocks at `date` if that is given. Warns once if the
 /// host cannot provide the resource limits that the programs see.
-pub(super) fn new_engine(seed: u64, dir: &Path, plan_format: u32, date: Option<Duration>) -> Result<Engine, Error> {
+pub(super) fn new_engine(seed: u64, dir: &Path, date: Option<Duration>) -> Result<Engine, Error> {
     static WARNING: Once = Once::new();
     let mut engine = Engine::new(seed, dir, Bounds::default())?;
     if let Some(since_epoch) = date {
         engine.set_date(since_epoch);
     }
-    if !Behavior::SecondEngineRevision.is_in(plan_format) {
-        engine.keep_legacy_behavior();
-    } else if !Behavior::ThirdEngineRevision.is_in(plan_format) {
-        engine.keep_format_8_behavior();
-    }
-    let low_limits = if Behavior::HiddenHost.is_in(plan_format) { engine.hide_host_details()? } else { Vec::new() };
+    let low_limits = engine.check_host_limits()?;
     if !low_limits.is_empty() {
         WARNING.call_once(|| {
             notice::emit(&format!(

@@ -58,7 +58,6 @@ struct Recipe<'a> {
     peer_names: BTreeSet<&'a str>,
     /// The files in the mounted directories. A new initialization script changes the result without having been read.
     mounted_names: Vec<PathBuf>,
-    plan_format: u32,
 }
 
 impl ProgramsState {
@@ -66,7 +65,6 @@ impl ProgramsState {
     pub(super) fn load_prepared_disks(
         &mut self,
         cluster: &ProgramCluster,
-        plan_format: u32,
     ) -> Result<(), ProgramError> {
         // A disk does not contain the writes to shared directories.
         let Some(date) = cluster.initial_clock_time().filter(|_| cluster.share.is_empty()) else { return Ok(()) };
@@ -84,7 +82,6 @@ impl ProgramsState {
                 date,
                 peer_names: host_names.iter().copied().filter(|name| *name != node.name).collect(),
                 mounted_names: service.mounts.values().flat_map(|source| list_names(cluster, source)).collect(),
-                plan_format,
             };
             node.prepared_disk = recipe.load_or_prepare()?;
         }
@@ -111,8 +108,8 @@ impl ProgramsState {
 impl Recipe<'_> {
     /// Returns the disk from memory, from the cache or from running the setup command.
     fn load_or_prepare(&self) -> Result<Option<Arc<CacheEntry>>, ProgramError> {
-        let Recipe { host_name, program, entries, date, peer_names, mounted_names, plan_format } = self;
-        let key = CacheKey::new(&("disk", host_name, program, entries, date, peer_names, mounted_names, plan_format));
+        let Recipe { host_name, program, entries, date, peer_names, mounted_names } = self;
+        let key = CacheKey::new(&("disk", host_name, program, entries, date, peer_names, mounted_names));
         let slot = {
             let mut slots = SLOTS.lock().unwrap_or_else(PoisonError::into_inner);
             if slots.len() >= MAX_LOADED_DISKS && !slots.contains_key(&key) {
@@ -144,7 +141,7 @@ impl Recipe<'_> {
     fn prepare(&self) -> Result<Option<CacheEntry>, ProgramError> {
         let dir = RunDir::new()?;
         let date = self.date.saturating_sub(MAX_SETUP_TIME);
-        let mut engine = portability::new_engine(0, dir.path(), self.plan_format, Some(date))?;
+        let mut engine = portability::new_engine(0, dir.path(), Some(date))?;
         let node = engine.add_node(Machine { name: self.host_name.to_owned(), address: Ipv4Addr::new(10, 0, 0, 1) })?;
         let peer_name = format!("{}-peer", self.host_name);
         let peer = engine.add_node(Machine { name: peer_name, address: Ipv4Addr::new(10, 0, 0, 2) })?;

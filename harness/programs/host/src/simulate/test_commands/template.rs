@@ -42,7 +42,7 @@ impl Template {
         };
         Some(Template {
             commands: tests.found.iter().filter(|command| command.template == name).map(with_nodes).collect(),
-            project_dir: cluster.mounts(plan.format).path_in_node(cluster.config_dir()),
+            project_dir: cluster.mounts().path_in_node(cluster.config_dir()),
             seed: plan.seed,
             timeout: tests.timeout,
         })

@@ -29,7 +29,7 @@ use crate::application::actions::client::ActionClient;
 use crate::application::actions::outcome::{Attempt, Effect, Handling};
 use crate::application::actions::random_values::{RandomNumbers, generate_built_in_values, generate_values};
 use crate::application::actions::run_state::{RunState, SETUP_CLIENT};
-use crate::config_types::{Action, Behavior, Links, PlannedAction, ProgramCluster};
+use crate::config_types::{Action, Links, PlannedAction, ProgramCluster};
 use crate::requests::{HttpResponse, ResponseClass, Values, excerpt, find_listed, to_plain_text};
 
 /// The statuses with which services usually refuse an alias that is taken.
@@ -74,7 +74,6 @@ pub(crate) fn create_client(
         net,
         config: cluster.application.links.clone().expect("the config has `[links]`").into(),
         keys_are_aliases: workload.needs.contains(&Offer::Claim),
-        trusts_refusals: Behavior::CheckedLinks.is_in(run.plan_format),
         first_node: None,
     })
 }
@@ -85,7 +84,6 @@ struct LinkClient {
     net: Net,
     config: Rc<Links>,
     keys_are_aliases: bool,
-    trusts_refusals: bool,
     /// The node that received the first request of the current operation.
     first_node: Option<Arc<str>>,
 }
@@ -237,11 +235,6 @@ impl LinkClient {
         }
     }
 
-    /// Returns the last response, if the plan takes a refusal at its word.
-    fn trusted_response(&self) -> Option<&HttpResponse> {
-        self.last_response().filter(|_| self.trusts_refusals)
-    }
-
     fn last_attempt(&self) -> Option<&Attempt> {
         self.actions.last_attempt.as_ref()
     }
@@ -253,14 +246,14 @@ impl LinkClient {
     /// Returns whether the last response says that an alias is taken. A listed text can also mean "try again".
     fn says_taken(&self) -> bool {
         let mut texts = self.config.claim.iter().flat_map(Action::all_steps).flat_map(|step| &step.refused.texts);
-        self.trusted_response().is_some_and(|response| {
+        self.last_response().is_some_and(|response| {
             let body = response.text();
             i64::from(response.status) == CONFLICT_STATUS && !texts.any(|text| body.contains(text))
         })
     }
 
     fn says_missing(&self) -> bool {
-        self.trusted_response().is_some_and(|response| self.shows_missing_link(response, false))
+        self.last_response().is_some_and(|response| self.shows_missing_link(response, false))
     }
 
     /// Returns whether the last request had no effect, and its response is expected or has one of `statuses`.

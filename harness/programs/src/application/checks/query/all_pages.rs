@@ -23,7 +23,7 @@ impl Source {
         key: Option<&Json>,
     ) -> Result<Rows> {
         let mut rows = self.rows(first_reply, key)?;
-        if !self.needs_all_pages || !session.sender.is_current() {
+        if !self.needs_all_pages {
             return Ok(rows);
         }
         if first_reply.content.is_partial_scan() {

@@ -207,7 +207,7 @@ impl Source {
     ) -> Result<()> {
         let Status::Http(response) = &reply.status else { return Ok(()) };
         let Some(url) = response.url().filter(|url| !["/", "/index.html"].contains(&url.path())) else { return Ok(()) };
-        if !session.sender.is_current() || !reply.status.is_success() || !is_html_page(&response.text()) {
+        if !reply.status.is_success() || !is_html_page(&response.text()) {
             return Ok(());
         }
         let mut unknown_page = Page::default();

@@ -82,7 +82,7 @@ fn run_with_settle_time(scripts: &[(CheckKind, Script)], settle_seconds: u64, bu
             start: Duration::from_secs(1),
             first_fault: Some(Duration::from_secs(3)),
             end: Duration::from_secs(END),
-            settled: Some(Duration::from_secs(END + settle_seconds)),
+            settled: Duration::from_secs(END + settle_seconds),
             last_change: Cell::default(),
             // The checks have their own time limit, which a clock step must not extend.
             clock_step: Duration::from_hours(1),

@@ -163,16 +163,6 @@ fn a_read_distinguishes_a_missing_key_from_an_error() {
 }
 
 #[test]
-fn plan_format_4_keeps_the_legacy_status_classification() {
-    for (status, expected) in [(202, "ok"), (429, "next node")] {
-        let interpret_as_format_4 = |interpreter: &ResponseInterpreter<'_>| {
-            interpret(&ResponseInterpreter { version: ClientVersion::Format4, ..*interpreter }, &response(status, "0"))
-        };
-        assert_eq!(summarize_outcome("put = '/'", RequestPurpose::Write, interpret_as_format_4), expected);
-    }
-}
-
-#[test]
 fn request_has_one_host_header_and_a_content_length_for_an_empty_body() {
     for (method, headers, host, content_length_count) in
         [("GET", "{}", "n1", 0), ("POST", "{}", "n1", 1), ("PUT", "{ Host = 'a', Content-Length = '0' }", "a", 1)]

@@ -11,7 +11,6 @@ use std::task::{Context, Poll};
 
 use bytes::{Buf, Bytes};
 use futures::FutureExt;
-use netsplit_core::config::ClientVersion;
 use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use tokio::io::{AsyncRead, ReadBuf};
@@ -61,7 +60,6 @@ fn summarize_outcome(
         request: &request,
         purpose: intent,
         key: "k1",
-        version: ClientVersion::Current,
         allows_deferred_writes: false,
     });
     let summary = outcome.and_then(|value| match intent {

@@ -28,7 +28,7 @@ pub struct File {
 struct Cursor {
     offset: usize,
     /// The offset for reads while the file is a log: every write appends, truncation syncs, and access is not checked.
-    /// Files start as logs in legacy plans and under `netsplit serve`. A seek turns a log into an ordinary file.
+    /// Files start as logs under `netsplit serve`. A seek turns a log into an ordinary file.
     log_read_offset: Option<usize>,
 }
 

@@ -8,7 +8,6 @@
 
 mod file;
 mod job;
-mod legacy;
 mod metadata;
 mod open_options;
 mod read_dir;
@@ -27,26 +26,15 @@ pub use metadata::{FileType, Metadata};
 pub use open_options::OpenOptions;
 pub use read_dir::{DirEntry, ReadDir, read_dir};
 
-/// The disk of the current node.
-struct Volume {
-    disk: Disk,
-    is_legacy: bool,
-}
-
-/// Starts a call. Other tasks run first, as they can while tokio hands the call to a thread.
-async fn current_volume() -> io::Result<Volume> {
-    let context = current_context()?;
-    let disk = context.disk.ok_or_else(|| io::Error::new(ErrorKind::Unsupported, "a client has no disk"))?;
-
-    let is_legacy = context.net.is_legacy();
-    if !is_legacy {
-        ::tokio::task::yield_now().await;
-    }
-    Ok(Volume { disk, is_legacy })
+/// Starts a call on the disk of the current node. Other tasks run first, as they can while tokio hands the call to a thread.
+async fn current_disk() -> io::Result<Disk> {
+    let disk = current_context()?.disk.ok_or_else(|| io::Error::new(ErrorKind::Unsupported, "a client has no disk"))?;
+    ::tokio::task::yield_now().await;
+    Ok(disk)
 }
 
 async fn current_file_system() -> io::Result<FileSystem> {
-    current_volume().await?.disk.file_system().ok_or_else(storage::append_only_error)
+    current_disk().await?.file_system().ok_or_else(storage::append_only_error)
 }
 
 /// Runs a call that makes one change to a directory: `change` in a simulation, and otherwise `real_change`.
@@ -130,17 +118,11 @@ async fn create_missing_dirs(path: PathBuf) -> io::Result<()> {
         return std::fs::create_dir_all(path);
     }
 
-    let Ok(volume) = current_volume().await else { return Ok(()) };
-    let Some(file_system) = volume.disk.file_system() else { return Ok(()) };
-
-    if !volume.is_legacy && file_system.open(&path).is_err() {
+    let Ok(file_system) = current_file_system().await else { return Ok(()) };
+    if file_system.open(&path).is_err() {
         file_system.crash_point().await;
     }
-    file_system.create_dir_all(&path)?;
-    if volume.is_legacy {
-        file_system.commit();
-    }
-    Ok(())
+    file_system.create_dir_all(&path)
 }
 
 /// Removes an empty directory.

@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use super::storage::{Storage, append_only_error};
-use super::{File, Volume, current_volume, job};
+use super::{File, current_disk, job};
 use crate::drop_in::is_standalone;
 use crate::node::disk::file_system::FileSystem;
 
@@ -15,7 +15,7 @@ pub struct OpenOptions {
     pub(super) read: bool,
     write: bool,
     pub(super) append: bool,
-    pub(super) create: bool,
+    create: bool,
     create_new: bool,
     truncate: bool,
 }
@@ -69,17 +69,16 @@ impl OpenOptions {
 
     /// Opens the file.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        job::run(self.clone().open_on_current_volume(path.as_ref().to_owned())).await
+        job::run(self.clone().open_on_current_disk(path.as_ref().to_owned())).await
     }
 
-    async fn open_on_current_volume(self, path: PathBuf) -> io::Result<File> {
+    async fn open_on_current_disk(self, path: PathBuf) -> io::Result<File> {
         if is_standalone() {
             return self.open_real(&path);
         }
 
-        let Volume { disk, is_legacy } = current_volume().await?;
+        let disk = current_disk().await?;
         match disk.file_system() {
-            Some(file_system) if is_legacy && !self.create_new => self.open_legacy(&file_system, &path),
             Some(file_system) => self.open_simulated(&file_system, &path).await,
             None if self.create_new => Err(append_only_error()),
             None => self.open_log(Storage::AppendOnly { disk, name: path.display().to_string() }),
@@ -129,7 +128,7 @@ impl OpenOptions {
     }
 
     /// Opens a file as a log, unless the caller means to overwrite it. An empty log counts as missing.
-    pub(super) fn open_log(&self, storage: Storage) -> io::Result<File> {
+    fn open_log(&self, storage: Storage) -> io::Result<File> {
         if self.truncate {
             storage.truncate_durably(0)?;
         }

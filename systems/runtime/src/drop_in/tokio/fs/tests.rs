@@ -188,17 +188,3 @@ async fn a_failed_or_lying_sync_commits_no_rename() {
         assert_eq!(disk.files(), [("a".to_owned(), b"data".to_vec())]);
     }
 }
-
-#[tokio::test]
-async fn a_legacy_plan_treats_an_empty_file_as_missing_and_supports_rename() {
-    let disk = SimulatedDisk::default();
-    let service = async {
-        fs::write("state", "").await?;
-        assert_eq!(fs::read("state").await.unwrap_err().kind(), ErrorKind::NotFound);
-        replace_durably().await
-    };
-
-    within(standalone_node("n1", &disk), service).await.unwrap();
-    disk.lose_unsynced();
-    assert_eq!(disk.files(), [("state".to_owned(), b"new".to_vec())]);
-}

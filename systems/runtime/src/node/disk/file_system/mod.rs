@@ -5,7 +5,6 @@
 
 mod crash_points;
 mod inode;
-mod legacy;
 
 use std::fmt;
 use std::io::{self, ErrorKind};

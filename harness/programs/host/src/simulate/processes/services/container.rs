@@ -116,7 +116,7 @@ impl ProgramsState {
     /// Discards what a container loses in a restart: its process IDs, its shared memory and its tmpfs mounts.
     pub(crate) fn reset_container(&mut self, node_index: usize) -> Result<(), Error> {
         let (node, service) = (&self.nodes[node_index], self.services.nodes.get(&node_index));
-        let Some(service) = service.filter(|_| node.start_count > 0 && !self.services.is_legacy) else {
+        let Some(service) = service.filter(|_| node.start_count > 0) else {
             return Ok(());
         };
         let mount_points: Vec<PathBuf> = node.initial_entries.iter().map(|(path, _)| path.clone()).collect();

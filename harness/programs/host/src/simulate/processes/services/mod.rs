@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use netsplit_core::config::application::lookup::ServiceInfo;
 use netsplit_core::config::application::service::{RestartPolicy, Service, StartCondition};
-use netsplit_core::config::{Behavior, ProgramCluster};
+use netsplit_core::config::{ProgramCluster};
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use tokio::time::sleep;
@@ -54,8 +54,6 @@ pub(super) struct Services {
     pub(super) measured_startup: Option<MeasuredStartup>,
     /// Whether the setup waits for the health check of every service.
     setup_needs_health: bool,
-    /// Whether the plan lacks [`Behavior::Containers`].
-    is_legacy: bool,
     /// The tmpfs mounts, keyed by service.
     tmpfs: BTreeMap<String, Vec<std::path::PathBuf>>,
     /// The number of nodes that have not responded to the config's own `health_check` request yet.
@@ -104,8 +102,7 @@ impl Services {
             nodes: plan.nodes.iter().enumerate().filter_map(new_node).collect(),
             main_phase_start: plan.main_phase().start,
             is_probe: purpose == Purpose::Probe && cluster.application.measure_startup,
-            setup_needs_health: plan.has(Behavior::Containers) && !plan.setup.is_empty(),
-            is_legacy: !plan.has(Behavior::Containers),
+            setup_needs_health: !plan.setup.is_empty(),
             tmpfs: cluster.application.tmpfs.clone(),
             ..Services::default()
         };

@@ -153,7 +153,7 @@ impl Programs {
     async fn check_health(&self, node_index: usize, name: &str, check: &HealthCheck) -> Health {
         // In `curl -f URL || exit 1`, the exit status does not show that the program is missing.
         if let Some(program) = first_script_word(&check.command)
-            && (check.command[0].ends_with("sh") || self.0.borrow().services.is_legacy)
+            && check.command[0].ends_with("sh")
             && self.0.borrow_mut().find_program(node_index, program).is_none()
         {
             return Health::Missing(program.to_owned());
