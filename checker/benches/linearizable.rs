@@ -8,8 +8,8 @@ use std::io::BufReader;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use netsplit_checker::linearizable::{Engine, Limits};
-use netsplit_checker::models::{Options, by_name};
+use netsplit_checker::Limits;
+use netsplit_checker::linearizable::{Engine, Options, by_name};
 use netsplit_checker::{History, Verdict, formats};
 
 #[path = "drawn/register.rs"]

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use cpu_time::ProcessTime;
 use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
-use netsplit_checker::models::Options;
+use netsplit_checker::linearizable::Options;
 use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
 
 #[path = "drawn/register.rs"]
@@ -94,7 +94,7 @@ fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
     let compact_history = formats::read_plain(bytes, Some(format), limits, DecompressionLimits::default())
         .expect("the history supports the fast reader");
     let fast_read_time = start_time.elapsed();
-    let fast_result = netsplit_checker::compact::judge(model, None, &compact_history, Options::default())
+    let fast_result = netsplit_checker::judge::compact::judge(model, None, &compact_history, Options::default())
         .expect("the history supports the fast reader");
     let fast_total_time = start_time.elapsed();
     assert_eq!(verdict, fast_result.verdict);

@@ -45,7 +45,6 @@
 mod macros;
 
 mod collect_map;
-mod compat;
 #[doc(hidden)]
 pub mod data;
 #[doc(hidden)]
@@ -82,8 +81,3 @@ pub use history::{Actor, CompactHistory, Event, History, Kind, Operation, Outcom
 pub use limits::Limits;
 pub use linearizable::Linearizable;
 pub use verdict::{Cause, Checker, Evidence, Verdict};
-
-#[doc(hidden)]
-pub use crate::compat::in_root::*;
-#[doc(hidden)]
-pub use compat::*;

@@ -6,8 +6,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_verdict::*;
 use crate::data::DataType;
 use crate::finding::{Finding, append_findings};
 use crate::history::PairingError;

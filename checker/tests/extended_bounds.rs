@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use cap::Cap;
 use cpu_time::ProcessTime;
-use netsplit_checker::linearizable::{Engine, Limits, Linearizable};
+use netsplit_checker::Limits;
+use netsplit_checker::linearizable::{Engine, Linearizable};
 use netsplit_checker::models::RegisterSpec;
 use netsplit_checker::registers::causal::Causal;
 use netsplit_checker::registers::sequential::Sequential;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_checker::models::{Options, by_name};
+use netsplit_checker::linearizable::{Options, by_name};
 use netsplit_checker::{Actor, Event, History, Kind, Value, Verdict};
 
 /// Parses a history written as whitespace-separated events, such as `0(write:1 0)write:1 1(read 1)read:1`.

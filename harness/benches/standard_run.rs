@@ -12,8 +12,8 @@ use cpu_time::ProcessTime;
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
+use netsplit_core::plan::case::Case;
 
 fn main() {
     let run_count: u64 =

@@ -24,7 +24,7 @@
 //! does not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
 //!
 //! The default feature `porcupine` adds porcupine-rs. The feature `deterministic-deps` makes `HashMap`, `rand` and
-//! `std::time` follow the run. The feature `programs` has no effect, because this crate always runs real programs.
+//! `std::time` follow the run.
 //!
 //! # Example
 //!
@@ -48,7 +48,6 @@
 pub mod browse;
 #[doc(hidden)]
 pub mod cli;
-mod compat;
 #[doc(hidden)]
 pub mod serve;
 
@@ -63,29 +62,19 @@ pub use netsplit_workloads as workloads;
 
 #[doc(inline)]
 pub use cli::main;
-#[doc(hidden)]
-pub use compat::*;
 
-// Each module below lists its supported items. Its other released paths are listed by name in a `compat` module,
-// so that a new internal item never becomes public.
+// Each module below lists its items by name, so that a new internal item never becomes public.
 
 /// Reads a capsule, which is the file that contains everything needed to replay a run.
 pub mod capsule {
     pub use netsplit_core::capsule::{Capsule, CapsuleError, write_capsule};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_capsule::*;
 }
 
 /// Reads a config file for real programs. Pass the result to
 /// [`Registry::with_cluster`](registry::Registry::with_cluster).
 pub mod cluster {
-    #[doc(hidden)]
-    pub use netsplit_programs::cluster::*;
-    pub use netsplit_programs::cluster::{ConfigFileError, ProgramCluster, ProgramsNotAllowedError, read};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_cluster::*;
+    pub use netsplit_config::{ProgramCluster, ProgramsNotAllowedError};
+    pub use netsplit_programs::config::{ConfigFileError, read};
 }
 
 /// The items that your own link shortener needs besides the [`prelude`]. `netsplit new --design NAME` writes an example.
@@ -102,9 +91,6 @@ pub mod design {
 pub mod judge {
     pub use netsplit_core::judge::signature::Signature;
     pub use netsplit_core::judge::{CheckerResult, Effect, Overall, Results, check_run};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_judge::*;
 }
 
 /// Runs a plan and checks the result in one step.
@@ -116,9 +102,6 @@ pub mod pipeline {
 pub mod plan {
     pub use netsplit_core::plan::case::Case;
     pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, LinkLatency, Plan, RedisKind, schedule};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_plan::*;
 }
 
 /// The history, network traffic and logs of a run.
@@ -126,41 +109,26 @@ pub mod recording {
     pub use netsplit_core::recording::{
         EarlyEnd, EarlyTermination, Exit, MonotonicReading, NodeFailure, Recording, StuckNode,
     };
-
-    #[doc(hidden)]
-    pub use crate::compat::in_recording::*;
 }
 
 /// Looks up systems, workloads and nemeses by name.
 pub mod registry {
     pub use netsplit_core::registry::{NEMESES, Registry, UnknownNameError, UnsupportedWorkloadError, WORKLOADS};
     pub use netsplit_systems::catalog::{BUGGY_VARIANTS, SYSTEMS};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_registry::*;
 }
 
 /// Renders a run as HTML, Markdown or terminal text.
 pub mod report {
     pub use netsplit_report::{Frequency, Report, TerminalOptions};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_report::*;
 }
 
 /// Reduces a failing plan to a minimal example.
 pub mod shrink {
     pub use netsplit_core::shrink::{Options, ShrinkError, ShrinkResult, Size, shrink};
-
-    #[doc(hidden)]
-    pub use crate::compat::in_shrink::*;
 }
 
 /// Executes a plan without checking the result, or injects faults into your own turmoil simulation.
 pub mod simulate {
     pub use netsplit_core::simulate::{ProgramError, SimulationError, run};
     pub use netsplit_testing::direct;
-
-    #[doc(hidden)]
-    pub use crate::compat::in_simulate::*;
 }

@@ -4,8 +4,8 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-pub use crate::episodes::fault_per_episode as lasting_faults;
-use crate::episodes::{Episode, fault_per_episode, generate_episodes, into_schedule};
+pub use crate::episodes::fault_per_episode;
+use crate::episodes::{Episode, generate_episodes, into_schedule};
 use crate::target::TargetSpec;
 use crate::target::TargetSpec::{AllNodes, OneNode};
 use crate::{Fault, Nemesis, Phase, Schedule, Skew, Target};

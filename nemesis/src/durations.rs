@@ -8,8 +8,6 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::application::{KILL_CHILD, RESET, ROLLING_DEPLOY};
-#[doc(hidden)]
-pub use crate::compat::in_lengths::*;
 use crate::crash::{FAST_RESTART, STAGGERED_RESTART};
 use crate::each_node::{ISOLATE_EACH, POWER_OFF_EACH};
 use crate::interleave::INTERLEAVE;

@@ -8,8 +8,6 @@ use std::ops::Range;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_lull::*;
 use crate::{Nemesis, Schedule};
 
 /// Makes clients go idle periodically. This nemesis injects no faults, so its schedule is empty.

@@ -37,7 +37,6 @@ pub mod application;
 pub mod chain;
 #[doc(hidden)]
 pub mod class;
-mod compat;
 #[doc(hidden)]
 pub mod crash;
 #[doc(hidden)]
@@ -114,11 +113,6 @@ pub use program_faults::{CallEffect, CallPhase};
 pub use step::{Schedule, Step};
 #[doc(inline)]
 pub use target::Target;
-
-#[doc(hidden)]
-pub use crate::compat::in_root::*;
-#[doc(hidden)]
-pub use compat::*;
 
 /// The name of the host that runs the clients. Only network faults can affect this host.
 pub const CLIENTS: &str = "clients";

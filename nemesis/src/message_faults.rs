@@ -5,8 +5,6 @@
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_message_faults::*;
 use crate::episodes::fault_per_episode;
 use crate::target::TargetSpec;
 use crate::{Cluster, Fault, MessageFault, Nemesis, Phase, Schedule};

@@ -3,8 +3,6 @@
 //! Nemeses normally partition a system's hosts from each other. A server without peers would never be affected, so
 //! every run with only partitions would be vacuous.
 
-#[doc(hidden)]
-pub use crate::compat::in_lone_host::*;
 use crate::{CLIENTS, Fault, Schedule, Step};
 
 /// Replaces every partition in `schedule` with a partition between the clients and `host`, the cluster's only host.

@@ -12,8 +12,6 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_swarm::*;
 use crate::{Nemesis, Schedule};
 
 /// Selects a different mix of nemeses for each seed. The mix depends on the system, so this nemesis has no schedule of

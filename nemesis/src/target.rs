@@ -8,8 +8,6 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::Cluster;
-#[doc(hidden)]
-pub use crate::compat::in_target::*;
 
 /// The reserved host name for the current leader. No node can have this name.
 pub const LEADER: &str = "leader";

@@ -10,8 +10,6 @@ use std::ops::RangeInclusive;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_uneven_disks::*;
 use crate::target::sample_hosts;
 use crate::{Cluster, Nemesis, Schedule};
 

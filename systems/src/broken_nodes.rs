@@ -7,8 +7,6 @@
 use std::future::pending;
 use std::time::{Duration, SystemTime};
 
-#[doc(hidden)]
-pub use crate::compat::in_planted::*;
 use crate::node::{HTTP_PORT, Node, NodeError, spawn};
 use crate::shortener::redis::REDIS;
 use crate::system::System;

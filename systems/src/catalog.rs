@@ -11,6 +11,7 @@ pub use self::derived::FLAWS;
 use self::derived::systems;
 use crate::map_reduce;
 use crate::ping_pong;
+use crate::raft;
 use crate::shortener;
 use crate::supervisor;
 use crate::system::System;
@@ -37,10 +38,10 @@ const MAIN_ENTRIES: &[Entry] = &[
     Flawed(&shortener::quorum::buggy::QUORUM_SLOPPY_LWW_FLAW),
     Correct(&shortener::crdt::CRDT),
     Flawed(&shortener::crdt::buggy::CRDT_LOSSY_FLAW),
-    Correct(&shortener::raft::RAFT),
-    Flawed(&shortener::raft::buggy::RAFT_STALE_READ_FLAW),
-    Flawed(&shortener::raft::buggy::RAFT_NO_FSYNC_FLAW),
-    Flawed(&shortener::raft::buggy::RAFT_REPLY_BEFORE_COMMIT_FLAW),
+    Correct(&raft::RAFT),
+    Flawed(&raft::buggy::RAFT_STALE_READ_FLAW),
+    Flawed(&raft::buggy::RAFT_NO_FSYNC_FLAW),
+    Flawed(&raft::buggy::RAFT_REPLY_BEFORE_COMMIT_FLAW),
     Correct(&shortener::tables::TABLES),
     Correct(&shortener::tables::TABLES_MAJORITY),
     Correct(&ping_pong::PING_PONG),
@@ -81,9 +82,9 @@ const OTHER_ENTRIES: &[Entry] = &[
     Flawed(&shortener::crdt::buggy::CRDT_SUM_FLAW),
     Flawed(&shortener::crdt::buggy::CRDT_NO_FSYNC_FLAW),
     Flawed(&shortener::crdt::buggy::CRDT_RESURRECTS_FLAW),
-    Flawed(&shortener::raft::buggy::RAFT_MINORITY_COMMIT_FLAW),
-    Flawed(&shortener::raft::buggy::RAFT_ANY_LEADER_FLAW),
-    Flawed(&shortener::raft::buggy::RAFT_REPEATS_FLAW),
+    Flawed(&raft::buggy::RAFT_MINORITY_COMMIT_FLAW),
+    Flawed(&raft::buggy::RAFT_ANY_LEADER_FLAW),
+    Flawed(&raft::buggy::RAFT_REPEATS_FLAW),
     Flawed(&supervisor::buggy::SUPERVISOR_REPLACES_FLAW),
     Flawed(&supervisor::buggy::SUPERVISOR_NO_RESUME_FLAW),
     Flawed(&supervisor::buggy::SUPERVISOR_BOTH_STAY_FLAW),

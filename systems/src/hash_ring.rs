@@ -3,8 +3,6 @@
 
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::compat::in_hash_ring::*;
 use md5::{Digest, Md5};
 
 /// The number of points that each node has on the ring.

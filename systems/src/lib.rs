@@ -35,7 +35,6 @@
 #[doc(hidden)]
 pub mod broken_nodes;
 pub mod catalog;
-mod compat;
 pub mod groups;
 pub mod hash_ring;
 pub mod leader;
@@ -51,14 +50,9 @@ pub mod shortener;
 pub mod supervisor;
 pub mod system;
 
-#[doc(hidden)]
-pub use crate::compat::in_root::*;
-#[doc(hidden)]
-pub use compat::*;
 use netsplit_runtime::sync;
 #[cfg(test)]
 use netsplit_runtime::test_cluster;
-#[doc(hidden)]
-pub use netsplit_runtime::{annotations, redis};
+use netsplit_runtime::{annotations, redis};
 #[doc(no_inline)]
 pub use netsplit_runtime::{drop_in, net, node};

@@ -13,8 +13,6 @@ use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
-#[doc(hidden)]
-pub use crate::compat::in_append::*;
 use crate::load::KeyDistribution;
 use crate::op::generate_scripts;
 use crate::transaction::{self, TXN, step};

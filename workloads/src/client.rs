@@ -9,8 +9,6 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::{Net, http};
 
 use crate::Op;
-#[doc(hidden)]
-pub use crate::compat::in_client::*;
 
 /// An operation in progress. It resolves to the observed value or to an error.
 pub type Invocation<'a> = LocalBoxFuture<'a, Result<Value, CallError>>;

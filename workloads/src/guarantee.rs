@@ -1,8 +1,6 @@
 //! The consistency model that a history is checked against, which is the level that the system guarantees under the
 //! run's faults.
 
-#[doc(hidden)]
-pub use crate::compat::in_promise::*;
 use netsplit_checker::Checker;
 use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::objects::set_full::SetFull;

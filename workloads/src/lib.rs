@@ -45,7 +45,6 @@ pub mod children;
 #[doc(hidden)]
 pub mod claim;
 pub mod client;
-mod compat;
 #[doc(hidden)]
 pub mod counter;
 #[doc(hidden)]
@@ -103,8 +102,6 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::system::{Level, Offer};
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_root::*;
 pub use client::{Client, Invocation, over_http};
 use client::{OpResult, http_client};
 pub use guarantee::ConsistencyGuarantee;

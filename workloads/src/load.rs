@@ -9,9 +9,6 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_load::*;
-
 /// Describes how operations are distributed over keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

@@ -13,8 +13,6 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use crate::append::APPEND;
-#[doc(hidden)]
-pub use crate::compat::in_objects::*;
 use crate::counter::COUNTER;
 use crate::load::KeyDistribution;
 use crate::op::generate_scripts;

@@ -13,8 +13,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use crate::WorkloadShape;
-#[doc(hidden)]
-pub use crate::compat::in_op::*;
 use crate::load::KeyDistribution;
 use crate::transaction::TXN;
 

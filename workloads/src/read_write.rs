@@ -5,14 +5,12 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Value, models};
+use netsplit_checker::{Value, linearizable};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::Offer;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_read_write::*;
 use crate::load::KeyDistribution;
 use crate::objects::generate_keyed_ops;
 use crate::op::read_all_keys;
@@ -32,7 +30,7 @@ pub const fn read_write(client: fn(Net, Duration) -> Box<dyn Client>) -> Workloa
         setup: |_| Vec::new(),
         finale: read_all_keys,
         client,
-        checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
+        checkers: |guarantee| guarantee.register_checkers(linearizable::cas_register()),
         pure: |op| op.f == "read",
     }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netsplit_checker::{Value, models};
+use netsplit_checker::{Value, linearizable};
 use netsplit_runtime::clients::shortener::{LinkClient, WriteResult};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -26,7 +26,7 @@ pub const REGISTER: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| http_client(net, deadline, invoke),
-    checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
+    checkers: |guarantee| guarantee.register_checkers(linearizable::cas_register()),
     pure: |op| op.f == "read",
 };
 

@@ -5,8 +5,6 @@
 
 use std::collections::BTreeMap;
 
-#[doc(hidden)]
-pub use crate::compat::in_formats_independent::*;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// Moves the key of every client event's tuple into [`Event::key`].

@@ -81,8 +81,6 @@ pub use test_results::TestResult;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
-#[doc(hidden)]
-pub use crate::compat::in_formats::*;
 use crate::history::lint;
 use crate::{History, Kind};
 use cursor::ReadContext;

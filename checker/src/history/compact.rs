@@ -13,8 +13,6 @@ use std::time::Duration;
 pub(crate) use cells::{Cell, CellStore, NIL};
 pub use size::HistorySize;
 
-#[doc(hidden)]
-pub use crate::compat::in_history_compact::*;
 use crate::history::Events;
 use crate::{Actor, Event, History, Kind};
 

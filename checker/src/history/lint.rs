@@ -7,8 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-#[doc(hidden)]
-pub use crate::compat::in_history_lint::*;
 use crate::excerpt::truncate_for_display;
 use crate::{Actor, Event, History, Kind, Value};
 

@@ -28,8 +28,6 @@ pub mod value;
 use std::sync::Arc;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::in_history::*;
 #[doc(inline)]
 pub use compact::CompactHistory;
 pub use pairing::PairingError;

@@ -12,8 +12,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::in_judge_clocks::*;
 use crate::formats::sort_by_clock;
 use crate::{Actor, Event, History, Kind, Value};
 

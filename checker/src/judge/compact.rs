@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-#[doc(hidden)]
-pub use crate::compat::in_judge_compact::*;
 use crate::facts::FaultProgress;
 use crate::facts::faults::Load;
 use crate::hash::HashSet;

@@ -9,7 +9,7 @@ use super::judge;
 use crate::formats::{self, Format};
 use crate::history::notation::parse_history;
 use crate::history::random::{self, SplitMix};
-use crate::models::Options;
+use crate::linearizable::Options;
 use crate::{History, Kind, Value, Verdict};
 
 /// Returns whether the damaged results are legal, given the original results.

@@ -7,8 +7,6 @@ use std::collections::BTreeSet;
 use super::registry::EMPTY_START_MODELS;
 use super::results::UpdateResults;
 use super::{MULTI_KEY_MODELS, tuples};
-#[doc(hidden)]
-pub use crate::compat::in_judge_fitting::*;
 use crate::{History, Kind, Value};
 
 const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];

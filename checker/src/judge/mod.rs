@@ -38,8 +38,6 @@ use crate::verdict::catch_panic;
 use crate::{Checker, Event, History, Value, Verdict};
 
 #[doc(hidden)]
-pub use crate::compat::in_judge::*;
-#[doc(hidden)]
 pub use assumptions::{Assumption, assumption_warnings};
 #[doc(hidden)]
 pub use interpretation::Interpretation;

@@ -56,18 +56,13 @@ use crate::{Cause, Checker, CompactHistory, Evidence, History, Operation, Verdic
 pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, claim, register};
 pub(crate) use by_name::{parse_initial, split_map};
 
-#[doc(hidden)]
-pub use crate::limits::Limits;
-#[doc(hidden)]
-pub use crate::models::{Call, Decision, PENDING};
+use crate::limits::Limits;
+use crate::models::{Call, Decision, PENDING};
 
 use general::SearchResult;
 use linear_pass::Violation;
 use near_linear::ZoneResult;
 use split::{ObjectHistory, SplitHistory};
-
-#[doc(hidden)]
-pub use crate::compat::linearizable_aliases::*;
 
 /// The algorithm that decides linearizability.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

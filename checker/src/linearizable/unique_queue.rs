@@ -162,8 +162,9 @@ fn find_false_empty(calls: &[QueueCall], presences: &[PresenceInterval], empty_d
 
 #[cfg(test)]
 mod tests {
+    use crate::Limits;
     use crate::history::notation::check_and_summarize;
-    use crate::linearizable::{Limits, Linearizable};
+    use crate::linearizable::Linearizable;
     use crate::models::queue::QueueSpec;
 
     /// Returns the verdict for a fixed prefix followed by `suffix`, with the general search disabled.

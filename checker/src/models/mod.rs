@@ -25,11 +25,6 @@ pub use call::{Call, PENDING};
 pub use near_linear::{Decision, KnownObject, RegisterStep};
 pub use register::{NilReads, RegisterSpec};
 
-#[doc(hidden)]
-pub use crate::compat::models_aliases::*;
-
-#[doc(hidden)]
-pub use crate::compat::in_models::*;
 use crate::finding::Finding;
 use crate::{Evidence, Operation, Value};
 

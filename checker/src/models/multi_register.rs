@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{DecodedOp, Model, Specification, Undecodable};
-#[doc(hidden)]
-pub use crate::compat::in_models_multi_register::*;
 use crate::{Operation, Outcome, Value};
 
 /// The value of each register.

@@ -12,9 +12,6 @@ use crate::finding::{Finding, registers};
 use crate::specification::is_quiet;
 use crate::{Evidence, Operation, Value};
 
-#[doc(hidden)]
-pub use crate::compat::register_aliases::*;
-
 /// The register's value, or [`Value::Nil`] if the register is empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Register(pub Value);

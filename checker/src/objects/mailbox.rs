@@ -7,8 +7,6 @@
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
-#[doc(hidden)]
-pub use crate::compat::in_objects_mailbox::*;
 use crate::finding::Finding;
 use crate::finding::processes::MailboxAnomaly;
 use crate::history::{Operation, PairingError};

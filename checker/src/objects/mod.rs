@@ -42,5 +42,3 @@ pub mod unique;
 pub mod unordered_queue;
 #[doc(hidden)]
 pub mod word_count;
-#[doc(hidden)]
-pub use crate::compat::in_objects::*;

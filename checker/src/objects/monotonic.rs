@@ -7,8 +7,6 @@
 use std::collections::BTreeMap;
 
 use super::regression::{find_duplicate, find_regression};
-#[doc(hidden)]
-pub use crate::compat::in_objects_growing::*;
 use crate::{Checker, Evidence, History, Operation, Value, Verdict};
 
 /// A checker for monotonic numbers. Every operation must return an integer, regardless of its name. Each key is a

@@ -6,8 +6,6 @@
 
 use std::collections::BTreeMap;
 
-#[doc(hidden)]
-pub use crate::compat::in_objects_growing_map::*;
 use crate::txn::cycles::{Dependency, find_shortest_cycle, format_cycle};
 use crate::txn::graph::{GraphBuilder, WW};
 use crate::{Checker, Evidence, History, Value, Verdict};

@@ -11,8 +11,6 @@
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
-#[doc(hidden)]
-pub use crate::compat::in_objects_name_retention::*;
 use crate::finding::Finding;
 use crate::finding::processes::NameAnomaly;
 use crate::registers::monotonic::stop_positions_by_node;

@@ -17,8 +17,6 @@ use crate::finding::data::{SetAnomaly, SetProblem};
 use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
 use crate::{Checker, CompactHistory, Event, Evidence, History, Value, Verdict, sort};
 
-#[doc(hidden)]
-pub use crate::compat::in_objects_set_full::*;
 use element_stats::{ABSENT_INDEX, ElementStats, SetState};
 
 /// The maximum number of violations of each kind that are reported in full. The rest are only counted.

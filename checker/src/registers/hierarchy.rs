@@ -9,10 +9,9 @@
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_registers_hierarchy::*;
+use crate::Limits;
+use crate::linearizable::Linearizable;
 use crate::linearizable::rejections::WithRejections;
-use crate::linearizable::{Limits, Linearizable};
 use crate::models::RegisterSpec;
 use crate::registers::convergence::Convergence;
 use crate::registers::sequential::Sequential;

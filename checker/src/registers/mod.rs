@@ -23,5 +23,3 @@ pub mod sequential;
 pub mod session;
 pub mod timeline;
 mod total_order;
-#[doc(hidden)]
-pub use crate::compat::in_registers::*;

@@ -24,7 +24,7 @@ fn as_registers(lists: &str) -> String {
 #[track_caller]
 fn assert_levels(txns: &str, violated: &[Model], satisfied: &[Model]) {
     let analysis = analyze_list_append(&concurrent(txns));
-    let register_verdicts = register_levels(&concurrent(&as_registers(txns)), true);
+    let register_verdicts = check_register_levels(&concurrent(&as_registers(txns)), true);
     for (levels, is_violated) in [(violated, true), (satisfied, false)] {
         for level in levels {
             for (data_type, verdict) in
@@ -56,7 +56,7 @@ fn a_value_that_was_written_twice_is_not_an_anomaly() {
         assert!(is_inconclusive(&analyze_list_append(&concurrent(txns)).strict_verdict(Model::Serializable)), "{txns}");
     }
     for txns in ["wx=1,wx=1 rx=1", "rx=1,wx=1 wx=1", "wx=1 rx=1,wx=2 wx=1 rx=1,wx=3"] {
-        assert!(is_inconclusive(&register_levels(&concurrent(txns), true)[&Model::Serializable]), "{txns}");
+        assert!(is_inconclusive(&check_register_levels(&concurrent(txns), true)[&Model::Serializable]), "{txns}");
     }
 }
 
@@ -171,7 +171,7 @@ fn process_order_matters_only_for_causal_and_session_levels() {
     let list_history = "i0 ax1 o0 ax1 i0 ay1 o0 ay1 i1 ry1,rx o1 ry1,rx";
     let analysis = analyze_list_append(&super::tests::history(list_history));
     let register_verdicts =
-        register_levels(&super::tests::history("i0 wx=1 o0 wx=1 i0 wy=1 o0 wy=1 i1 ry=1,rx= o1 ry=1,rx="), true);
+        check_register_levels(&super::tests::history("i0 wx=1 o0 wx=1 i0 wy=1 o0 wy=1 i1 ry=1,rx= o1 ry=1,rx="), true);
     for (level, is_violated) in [
         (Model::Causal, true),
         (Model::StrongSessionSnapshotIsolation, true),

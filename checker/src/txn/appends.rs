@@ -4,11 +4,8 @@
 use std::collections::BTreeSet;
 
 use super::graph::{GraphBuilder, PROCESS, RW, WR, WW};
-use crate::compact::HistorySize;
-#[doc(hidden)]
-pub use crate::compat::in_txn_appends::*;
 use crate::hash::HashMap;
-use crate::history::compact::to_u32;
+use crate::history::compact::{HistorySize, to_u32};
 use crate::sort;
 
 /// A compact history of committed list-append transactions, in which all reads of a list agree on the order of its

@@ -6,10 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Model;
 use super::decode::{Mop, Txns};
 use super::session::{Read, Sessions, check_levels, levels_to_check};
-use crate::compact::HistorySize;
-#[doc(hidden)]
-pub use crate::compat::in_txn_compact_sessions::*;
 use crate::hash::{BuildWordHasher, HashMap};
+use crate::history::compact::HistorySize;
 use crate::{Value, Verdict};
 
 /// A read or write within a transaction.

@@ -45,7 +45,7 @@ impl Comparison {
                 let analysis = analyze_list_append(&history);
                 Model::ALL.iter().map(|level| (*level, analysis.strict_verdict(*level))).collect()
             }
-            DataType::Registers => register_levels(&history, true),
+            DataType::Registers => check_register_levels(&history, true),
         };
         let steps: Vec<Vec<Step>> = case.txns.iter().map(|txn| txn.steps.clone()).collect();
         if steps != self.cached_steps || case.append_orders != self.cached_lists {

@@ -54,11 +54,9 @@ pub mod swap;
 mod tests;
 mod versions;
 
-#[doc(hidden)]
-pub use crate::compat::in_txn::*;
 pub use analysis::Analysis;
 pub use append::{ListAppend, analyze as analyze_list_append};
 pub use model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
 pub use register::{Assumptions, RwRegister, UnwrittenValuePolicy, analyze as analyze_rw_register};
-pub use register_levels::check_register_levels as register_levels;
+pub use register_levels::check_register_levels;
 pub use session::{SESSION_LEVELS, check_session_levels, levels_up_to};

@@ -147,7 +147,7 @@ fn a_read_of_an_unwritten_value_violates_every_named_level() {
         let corrupted_histories: Vec<Vec<Txn>> = corrupted_histories.take(100).collect();
         assert!(!corrupted_histories.is_empty());
         for txns in corrupted_histories {
-            let (model, options) = (format!("{name}/read-uncommitted"), crate::models::Options::default());
+            let (model, options) = (format!("{name}/read-uncommitted"), crate::linearizable::Options::default());
             let result = crate::judge::judge(&model, None, &build_history(&txns, data_type), options).unwrap();
             assert_eq!(result.levels.len(), Model::ALL.len());
             for (level, verdict) in result.levels {
@@ -364,7 +364,7 @@ fn conclusive_register_verdicts_match_brute_force() {
     let (mut decided_count, mut undecided_count) = (0, 0);
     for seed in seeds() {
         let txns = generate_txns(seed, DataType::Registers);
-        let levels = register_levels(&build_history(&txns, DataType::Registers), true);
+        let levels = check_register_levels(&build_history(&txns, DataType::Registers), true);
         for (model, is_satisfied) in brute_force_results(&txns, DataType::Registers) {
             match &levels[&model] {
                 Verdict::Valid { vacuous: Some(_) } => {}
@@ -442,7 +442,7 @@ fn assert_levels_are_sound(
 }
 
 fn proven_levels(model: &str, history: &History) -> BTreeMap<&'static str, Verdict> {
-    crate::judge::judge(model, None, history, crate::models::Options::default()).unwrap().proven
+    crate::judge::judge(model, None, history, crate::linearizable::Options::default()).unwrap().proven
 }
 
 #[test]

@@ -313,7 +313,7 @@ mod tests {
     use super::*;
     use crate::formats::{Format, read};
     use crate::judge;
-    use crate::models::Options;
+    use crate::linearizable::Options;
 
     /// Runs `txns` concurrently, each on its own process. Asserts that the levels in `satisfied` are valid, and that
     /// each level in `violated` reports the given anomaly.

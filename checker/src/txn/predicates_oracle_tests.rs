@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::definitions_oracle_tests::permutations;
 use crate::history::random::{self, SplitMix};
 use crate::judge;
-use crate::models::Options;
+use crate::linearizable::Options;
 use crate::{Actor, Event, History, Kind, Value, Verdict};
 
 type State = BTreeMap<i64, i64>;

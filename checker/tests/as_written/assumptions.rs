@@ -2,7 +2,7 @@
 
 use netsplit_checker::formats::{self, DecompressionLimits, Limits};
 use netsplit_checker::judge::compact;
-use netsplit_checker::models::Options;
+use netsplit_checker::linearizable::Options;
 
 use super::{assert_check_output, check_output, sequential_history};
 

@@ -21,7 +21,7 @@ use netsplit_checker::Verdict;
 use netsplit_checker::formats::Imported;
 use netsplit_checker::history::lint;
 use netsplit_checker::judge::{Interpretation, requires_paired_events};
-use netsplit_checker::models::Options;
+use netsplit_checker::linearizable::Options;
 
 /// Returns the result that `netsplit check` would report for `bytes`, followed by all warnings. Examples are `valid`,
 /// `invalid: stale-read` and `refused: line 2: …`.

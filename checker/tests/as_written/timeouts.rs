@@ -1,6 +1,7 @@
 //! Tests violations that need no search, in histories whose search gives up.
 
-use netsplit_checker::linearizable::{Engine, Limits, Options, by_name};
+use netsplit_checker::Limits;
+use netsplit_checker::linearizable::{Engine, Options, by_name};
 use netsplit_checker::{Verdict, formats};
 
 use super::{edn_history, sequential_history};

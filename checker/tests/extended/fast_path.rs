@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use netsplit_checker::Verdict;
 use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
 use netsplit_checker::judge::{self, compact};
-use netsplit_checker::models::Options;
+use netsplit_checker::linearizable::Options;
 
 /// A deterministic random number generator (`SplitMix64`, Steele et al. 2014).
 struct Rng(u64);

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
 use netsplit_checker::history::lint;
-use netsplit_checker::models::Options;
-use netsplit_checker::{Actor, Event, History, Kind, Value, judge, linearizable};
+use netsplit_checker::linearizable::Options;
+use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
 
 /// One small sample file per format, which exercises most of that parser's features.
 const SEED_FILES: [(Format, &str); 8] = [
@@ -267,7 +267,7 @@ impl Rng {
 
 #[test]
 fn checkers_are_deterministic_and_never_panic_on_random_histories() {
-    let limits = linearizable::Limits { states: 2_000, bytes: 16 << 20, time: Duration::from_secs(10) };
+    let limits = netsplit_checker::Limits { states: 2_000, bytes: 16 << 20, time: Duration::from_secs(10) };
     let options = Options { limits, ..Options::default() };
     let mut rng = Rng(3);
     let (mut valid_count, mut invalid_count) = (0, 0);

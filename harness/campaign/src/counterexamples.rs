@@ -4,8 +4,6 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::in_counterexamples::*;
 use crate::judge::Signature;
 use crate::pipeline::Trial;
 use crate::shrink::{Options, ShrinkError, ShrinkResult, shrink};

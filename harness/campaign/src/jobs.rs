@@ -1,7 +1,5 @@
 //! Runs work items in parallel and delivers the results in order.
 
-#[doc(hidden)]
-pub use crate::compat::in_jobs::*;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -26,7 +26,6 @@
 //! All later steps depend only on `runs.jsonl`. Merging shards therefore combines their `runs.jsonl` files and repeats
 //! the later steps.
 
-mod compat;
 pub mod counterexamples;
 mod event;
 pub mod execution;
@@ -49,7 +48,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::{
     builtin, capsule, config, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
-    simulate, suggestions, untrusted,
+    suggestions, untrusted,
 };
 pub use netsplit_core::{commits, regressions};
 #[cfg(test)]

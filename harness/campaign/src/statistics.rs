@@ -1,6 +1,4 @@
 //! Statistics for campaigns: confidence intervals for a proportion, a count and a median time to detection.
-#[doc(hidden)]
-pub use crate::compat::in_statistics::*;
 /// The z-score for a two-sided 95% confidence interval.
 const Z_95: f64 = 1.959_963_984_540_054;
 
@@ -54,10 +52,6 @@ pub fn binomial_interval(trials: u64, probability: f64, alpha: f64) -> (u64, u64
 fn to_f64(count: u64) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
-
-/// The name of [`TimeToDetection`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `TimeToDetection`")]
-pub type Waits = TimeToDetection;
 
 /// The number of trials needed until the first hit, estimated from blocks of consecutive trials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,9 +3,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use netsplit_core::simulate::SimulationError;
+
 use crate::plan::BadConfig;
 use crate::shrink::ShrinkError;
-use crate::simulate::redis_kind::NoRedis;
 
 /// An error that prevented a run of a sweep from being executed, shrunk or saved.
 #[derive(Debug, thiserror::Error)]
@@ -15,7 +16,7 @@ pub enum SweepError {
     Plan(#[from] BadConfig),
     /// The run could not be executed, for example because Redis is not available.
     #[error(transparent)]
-    Redis(#[from] NoRedis),
+    Redis(#[from] SimulationError),
     /// The run could not be shrunk.
     #[error(transparent)]
     Shrink(#[from] ShrinkError),

@@ -20,7 +20,6 @@
 //! | [`study`] | Reads a study file, decides which designs meet its requirements, and compares with a baseline. |
 //! | [`side_by_side`] | Renders the screen, the page and the CSV files. |
 
-mod compat;
 pub mod experiment;
 pub mod inputs;
 pub mod metrics;

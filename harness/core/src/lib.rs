@@ -48,7 +48,6 @@
 pub mod builtin;
 pub mod capsule;
 pub mod commits;
-mod compat;
 pub mod deployment;
 pub mod design;
 pub mod exhaustive;
@@ -81,8 +80,6 @@ mod trial;
 #[doc(hidden)]
 pub mod variant;
 
-#[doc(hidden)]
-pub use config as cluster;
 pub use netsplit_config as config;
 pub use netsplit_input::{date, suggestions, untrusted};
 #[cfg(test)]

@@ -216,11 +216,6 @@ impl Registry {
         &self.0.buggy_variants
     }
 
-    #[doc(hidden)]
-    pub fn zoo(&self) -> &[&'static System] {
-        self.buggy_variants()
-    }
-
     /// Returns all workloads.
     pub fn workloads(&self) -> &[&'static Workload] {
         &self.0.workloads

@@ -12,7 +12,6 @@
 //! | [`lessons`] | Generates interactive lessons from runs. |
 //! | [`playground`] | Runs the steps that a student chooses, and renders the page of `netsplit playground`. |
 
-mod compat;
 mod costs;
 pub mod lessons;
 pub mod matrix;

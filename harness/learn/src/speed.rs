@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use cpu_time::ProcessTime;
 
-#[doc(hidden)]
-pub use crate::compat::in_speed::*;
 use crate::judge::{check_run, total_operations};
 use crate::plan::Config;
 use crate::plan::case::Case;
@@ -37,10 +35,6 @@ pub struct SpeedStats {
     /// The number of messages sent over the network.
     pub messages: u64,
 }
-
-/// The name of [`SweepError`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `NotRun`")]
-pub type NotMeasured = SweepError;
 
 impl SpeedStats {
     /// Measures `run_count` runs, starting at seed 0.

@@ -15,7 +15,6 @@
 //! | [`exec`], [`stdio_protocol`], [`program_output`] | Request commands from the engine, and read what programs print. |
 
 pub mod application;
-mod compat;
 pub mod config;
 mod config_types;
 pub mod exec;
@@ -40,6 +39,3 @@ use netsplit_core::{plan, registry};
 use netsplit_host as _;
 #[cfg(test)]
 use netsplit_systems as _;
-
-#[doc(hidden)]
-pub use compat::cluster;

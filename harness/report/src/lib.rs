@@ -10,7 +10,6 @@
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
 //! must be escaped. `maud` escapes HTML and SVG, while [`markdown`] and [`terminal`] do their own escaping.
 
-mod compat;
 mod facts;
 mod rendering;
 mod saved;
@@ -55,10 +54,6 @@ pub use saved::SavedRun;
 pub use sentences::assessment_text;
 pub use sentences::formatting::{self, format_count};
 use sentences::{cause, headline, summary};
-
-/// The name of [`Frequency`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `Frequency`")]
-pub type Often = Frequency;
 
 /// The inputs needed to render the report for a run.
 #[derive(Clone, Copy)]
@@ -148,6 +143,13 @@ impl<'a> Report<'a> {
     /// Renders the report for a terminal, without figures or optional details.
     pub fn terminal(&self, options: TerminalOptions) -> String {
         terminal::render(&self.context_with_capsule(), options)
+    }
+
+    /// Returns the context for a whole report. Only the replay command has the path of the capsule.
+    fn context_with_capsule(&self) -> ReportContext<'a> {
+        let mut context = ReportContext::new(self);
+        context.playground_capsule = self.replay.strip_prefix("netsplit replay ").map(Path::new);
+        context
     }
 }
 

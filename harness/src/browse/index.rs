@@ -10,8 +10,6 @@ use super::cache::RunCache;
 use super::course;
 use super::filter::RunFilter;
 use super::runs::{LINKED_FILES, REPORT_FILE, Run, Runs};
-#[doc(hidden)]
-pub use crate::compat::in_browse_index::*;
 use netsplit_core::judge::Overall;
 use netsplit_core::output_dir;
 use netsplit_core::text::format_count;

@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
-use netsplit_checker::compact::HistorySize;
 use netsplit_checker::formats::{Format, Imported};
+use netsplit_checker::history::compact::HistorySize;
 use netsplit_checker::history::lint;
 use netsplit_checker::judge::{self, Interpretation, JudgeError, Judgement, inference};
-use netsplit_checker::linearizable::{Engine, is_disagreement};
-use netsplit_checker::models::{Options, UnknownModel};
+use netsplit_checker::linearizable::{Engine, Options, UnknownModel, is_disagreement};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
 use netsplit_core::judge::decide::Untested;

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
 use netsplit_checker::formats::{self, DecompressionLimits, Format, FormatError, Imported};
-use netsplit_checker::linearizable;
 
 /// Limits on reading and checking a history. Exceeding a limit is reported by name, and never produces a valid verdict.
 #[derive(clap::Args, Clone, Copy, Debug)]
@@ -42,12 +41,12 @@ const DEFAULT_MEMORY_BYTES: u64 = 8 << 30;
 
 impl Arguments {
     /// Applies these limits to all later reads in this process, and returns the limits for the linearizability search.
-    pub(super) fn install(self) -> linearizable::Limits {
+    pub(super) fn install(self) -> netsplit_checker::Limits {
         let _ = CONFIGURED_LIMITS.set(self);
-        let defaults = linearizable::Limits::default();
+        let defaults = netsplit_checker::Limits::default();
         let max_search_bytes =
             remaining_address_space().map_or(defaults.bytes, |remaining_bytes| defaults.bytes.min(remaining_bytes / 4));
-        linearizable::Limits { time: self.time, bytes: max_search_bytes, ..defaults }
+        netsplit_checker::Limits { time: self.time, bytes: max_search_bytes, ..defaults }
     }
 
     fn read_limits(self) -> (formats::Limits, DecompressionLimits) {

@@ -10,7 +10,7 @@ use std::path::{Component, Path};
 use csv::{ReaderBuilder, StringRecord, Trim};
 use netsplit_checker::Verdict;
 use netsplit_checker::judge::{self, JudgeError, Judgement};
-use netsplit_checker::models::{Options, UnknownModel};
+use netsplit_checker::linearizable::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_input::untrusted;
 use serde::Deserialize;

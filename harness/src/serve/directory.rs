@@ -10,8 +10,6 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 
-#[doc(hidden)]
-pub use crate::compat::in_serve_directory::*;
 use futures::FutureExt;
 use futures::future::{BoxFuture, ready};
 use netsplit_runtime::node::disk::{DiskError, StorageBackend};

@@ -4,8 +4,6 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::compat::in_serve_layout::*;
 use netsplit_runtime::net::AddressBook;
 use netsplit_runtime::node::{HTTP_PORT, PEER_PORT, REDIS_HOST, REDIS_PORT};
 

@@ -17,5 +17,3 @@ pub mod layout;
 pub mod node;
 pub mod redis;
 pub(crate) mod requests;
-#[doc(hidden)]
-pub use crate::compat::in_serve::*;

@@ -19,8 +19,6 @@ use tokio::task::LocalSet;
 use super::directory::DirectoryDisk;
 use super::layout::Layout;
 use super::requests;
-#[doc(hidden)]
-pub use crate::compat::in_serve_node::*;
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::panics;
 

@@ -7,8 +7,6 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::Path;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::in_serve_redis::*;
 use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::FsyncPolicy;
 use redis::{Client, Connection, ConnectionAddr, IntoConnectionInfo, RedisResult};

@@ -75,6 +75,4 @@
 //! and message faults require the clock, disk and network of a [`netsplit_runtime::node::Node`]. Network traffic is not
 //! recorded. A run is deterministic only if the system's own code is deterministic.
 
-#[doc(hidden)]
-pub use crate::compat::in_direct::*;
 pub use netsplit_core::simulate::direct::{Client, DriveError, DriveOutcome, FaultConfig, HistoryWriter, drive};

@@ -16,7 +16,6 @@
 //! | [`drop_in`] | Replaces parts of `tokio`, `axum` and `reqwest` in an existing service. |
 //! | [`runtime`], [`workloads`], [`nemesis`], [`checker`] | Define nodes, workloads, faults and checkers. |
 
-mod compat;
 pub mod direct;
 pub mod explore;
 pub mod prelude;

@@ -14,6 +14,3 @@ pub use netsplit_workloads::read_write::{REGISTERS, read_write, to_history_value
 pub use netsplit_workloads::{
     Client, ConsistencyGuarantee, Invocation, Op, PlannedOp, Script, Workload, WorkloadShape,
 };
-
-#[doc(hidden)]
-pub use crate::compat::in_prelude::*;

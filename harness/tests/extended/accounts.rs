@@ -6,11 +6,11 @@ use std::time::Duration;
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
 use netsplit::shrink::{Options, shrink};
-use netsplit::sweep::planted_bugs::bugs::BUGS;
 use netsplit_core::model;
+use netsplit_core::plan::case::Case;
+use netsplit_learn::planted_bugs::bugs::BUGS;
 use netsplit_report::context::ReportContext;
 use netsplit_report::{Report, account, replicas};
 
@@ -58,7 +58,7 @@ fn check_failure(Trial { case, recording, results }: &Trial) -> Result<(Vec<&'st
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
     let figure = Report { case, recording, results, replay: "", frequency: None }.cause_figure();
-    assert!(figure.is_some_and(|figure| figure.0.contains("<rect")));
+    assert!(figure.is_some_and(|figure| figure.into_string().contains("<rect")));
     let kinds = account_oracle::check(&context, &account)?.into_iter().collect();
     Ok((kinds, account_experiment::check(&context, &account)?))
 }

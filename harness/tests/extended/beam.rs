@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
-use netsplit::plan::case::Case;
-use netsplit::plan::{Config, MANUAL_NEMESIS, Plan, schedule};
+use netsplit::plan::{Config, Plan, schedule};
 use netsplit::registry::Registry;
 use netsplit::report::Report;
 use netsplit::{cluster, simulate};
 use netsplit_checker::{Operation, Outcome};
+use netsplit_core::plan::MANUAL_NEMESIS;
+use netsplit_core::plan::case::Case;
 use netsplit_workloads::{Op, PlannedOp};
 use tempfile::TempDir;
 

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use netsplit::judge::{Overall, Results, check_run};
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
-use netsplit::plan::default_mix;
 use netsplit::registry::Registry;
 use netsplit::simulate;
-use netsplit::sweep::planted_bugs::bugs::{BUGS, Bug};
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::default_mix;
+use netsplit_learn::planted_bugs::bugs::{BUGS, Bug};
 use netsplit_learn::planted_bugs::describe::is_row_for;
 use netsplit_report::table::Table;
 use netsplit_systems::system::System;

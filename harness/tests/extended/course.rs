@@ -3,8 +3,8 @@
 use netsplit::browse::exercise_commands;
 use netsplit::pipeline::Trial;
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
+use netsplit_core::plan::case::Case;
 
 /// The anomaly, if any, that each exercise's answer claims for seed 0.
 const EXPECTED_ANOMALIES: [Option<&str>; 4] = [Some("below-lower-bound"), None, None, Some("lost")];

@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use netsplit::capsule::digest;
 use netsplit::judge::{self, Overall, Results};
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::simulate;
+use netsplit_core::capsule::digest;
+use netsplit_core::plan::case::Case;
 
 use crate::generate_builtin_case;
 

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use netsplit::judge::{self, Results};
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
-use netsplit::simulate::{self, Recording};
+use netsplit::simulate;
 use netsplit_checker::{Actor, Kind};
+use netsplit_core::plan::case::Case;
+use netsplit_core::simulate::Recording;
 use netsplit_nemesis::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, Target};
 use netsplit_systems::net::message_log::MessageEvent;
 
@@ -362,8 +363,8 @@ fn swarm_is_deterministic_and_has_no_false_positives() {
         let run_case = || simulate::run(&case).expect("embedded Redis needs no setup");
         let (first_run, second_run) = (run_case(), run_case());
         assert_eq!(
-            netsplit::capsule::digest::compute(&first_run),
-            netsplit::capsule::digest::compute(&second_run),
+            netsplit_core::capsule::digest::compute(&first_run),
+            netsplit_core::capsule::digest::compute(&second_run),
             "seed {seed}"
         );
         let results = judge::check_run(&case, &first_run);

@@ -7,7 +7,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use netsplit::sweep::planted_bugs::bugs::BUGS;
+use netsplit_learn::planted_bugs::bugs::BUGS;
 
 use crate::program::{NETSPLIT_BINARY, netsplit};
 

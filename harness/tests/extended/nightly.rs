@@ -5,8 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use netsplit::capsule::resolve_latest;
-use netsplit::sweep::campaign::outcome::Outcome;
+use netsplit_campaign::findings::outcome::Outcome;
+use netsplit_core::capsule::resolve_latest;
 
 use crate::program::{self, run_expecting_exit, run_to_completion};
 use crate::schema::validation_errors;

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use netsplit::judge::Overall;
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
-use netsplit::plan::default_mix::choose_workload_and_nemeses;
 use netsplit::registry::Registry;
 use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::default_mix::choose_workload_and_nemeses;
 use netsplit_systems::system::Level;
 use netsplit_systems::system::parameters::{Domain, Parameter, Value};
 

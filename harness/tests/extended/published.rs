@@ -27,11 +27,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit::plan::case::Case;
-use netsplit::plan::{Config, MANUAL_NEMESIS};
+use netsplit::plan::Config;
 use netsplit::registry::Registry;
 use netsplit::simulate;
 use netsplit_checker::{History, Outcome, Value};
+use netsplit_core::plan::MANUAL_NEMESIS;
+use netsplit_core::plan::case::Case;
 use netsplit_nemesis::{CutKind, Fault, Step};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_systems::node::REDIS_HOST;

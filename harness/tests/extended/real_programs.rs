@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use netsplit::cluster::built_in::BUILT_IN_CLUSTERS;
+use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
 use crate::program::{self, CommandOutput};
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use netsplit::judge::{Overall, check_run};
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::simulate;
 use netsplit_checker::objects::mailbox::{DeliveryStats, Mailbox};
 use netsplit_checker::objects::single_holder::SingleHolder;
 use netsplit_checker::{Checker, History, Verdict};
+use netsplit_core::plan::case::Case;
 
 use crate::generate_builtin_case;
 

@@ -10,9 +10,9 @@ use std::time::Duration;
 use netsplit::capsule::{self, Capsule};
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
-use netsplit::sweep::campaign::regressions::{self, Regression, RegressionStatus};
-use netsplit::sweep::explore::{Exploration, TestFailure};
 use netsplit::systems::system::System;
+use netsplit_campaign::regressions::{self, Regression, RegressionStatus};
+use netsplit_testing::explore::{Exploration, TestFailure};
 
 use service::{CodeChange, EARLY_ACKS, FIXED, LOCAL_READS, ServiceVersions, UNAVAILABLE, WORKLOAD};
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::registry::{Registry, SYSTEMS};
+use netsplit_core::plan::case::Case;
 use netsplit_systems::system::System;
 
 use crate::generate_builtin_case;

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use netsplit::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 
 use crate::program::{self, netsplit};
 

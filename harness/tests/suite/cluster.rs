@@ -14,13 +14,13 @@ use netsplit_runtime::net::http::Client;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::redis::EmbeddedRedis;
+use netsplit_runtime::redis::host;
 use netsplit_systems::net::Net;
 use netsplit_systems::net::conditions::LinkConditions;
 use netsplit_systems::net::message_log::Recorder;
 use netsplit_systems::node::monitor::InvariantMonitor;
 use netsplit_systems::node::{Node, NodeError, REDIS_HOST};
-use netsplit_systems::redis::EmbeddedRedis;
-use netsplit_systems::redis::host;
 use netsplit_systems::system::System;
 use turmoil::Sim;
 

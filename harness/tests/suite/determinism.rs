@@ -4,12 +4,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit::capsule::digest;
-use netsplit::capsule::resolve_latest;
 use netsplit::judge;
 use netsplit::judge::Overall;
 use netsplit::plan::Config;
 use netsplit::simulate;
+use netsplit_core::capsule::{digest, resolve_latest};
 
 use crate::generate_builtin_case;
 use crate::program::{netsplit, run_expecting_exit};

@@ -4,11 +4,11 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use netsplit::capsule::digest;
-use netsplit::plan::case::Case;
 use netsplit::plan::{Config, Plan};
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit::simulate;
+use netsplit_core::capsule::digest;
+use netsplit_core::plan::case::Case;
 use netsplit_systems::node::monitor::states::{NodeState, StateChange};
 use netsplit_systems::system::{Offer, System};
 use netsplit_workloads::{Workload, register, retarget};

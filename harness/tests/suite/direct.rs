@@ -6,12 +6,12 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit::checker::{Checker, Value, Verdict, models};
+use netsplit::checker::{Checker, Value, Verdict, linearizable};
 use netsplit::plan::CLIENTS;
 use netsplit::registry::Registry;
 use netsplit::simulate::direct::{DriveError, DriveOutcome, FaultConfig, HistoryWriter, drive};
-use netsplit::systems::call::CallError;
 use netsplit::workloads::Op;
+use netsplit_runtime::net::call::CallError;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use turmoil::net::{TcpListener, TcpStream};
 use turmoil::{Builder, Sim};
@@ -85,7 +85,7 @@ fn run_simulation(seed: u64, nemesis: &str, read_host: &'static str) -> Result<D
 
 fn check_history(run: &DriveOutcome) -> Verdict {
     assert!(run.panicked.is_none(), "{:?}", run.panicked);
-    models::register::register().check(&run.history)
+    linearizable::register().check(&run.history)
 }
 
 #[test]

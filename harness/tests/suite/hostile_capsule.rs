@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use netsplit::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use netsplit::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit};
 

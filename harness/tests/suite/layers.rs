@@ -62,8 +62,7 @@ fn import_graph(directory: &str) -> ImportGraph {
             path.strip_prefix(&src_dir).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
         let is_test = relative_path.split('/').any(|part| part == "tests");
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
-        // `compat` holds only aliases. Other modules re-export these aliases, but do not depend on them.
-        if !is_test && !["lib", "main", "compat"].contains(&top_module.as_str()) {
+        if !is_test && !["lib", "main"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
             imports.entry(top_module).or_default().extend(imported_modules(&text));
         }
@@ -216,7 +215,7 @@ fn each_layer_of_a_report_uses_only_the_layers_before_it() {
 #[test]
 fn generic_code_does_not_import_the_maelstrom_module() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let exempt_paths = [root.join("src/cli"), root.join("src/compat.rs")];
+    let cli_dir = root.join("src/cli");
     for directory in [
         "src",
         "core/src",
@@ -229,7 +228,7 @@ fn generic_code_does_not_import_the_maelstrom_module() {
         "learn/src",
     ] {
         for path in list_files_recursively(&root.join(directory)) {
-            let is_exempt = exempt_paths.iter().any(|exempt_prefix| path.starts_with(exempt_prefix));
+            let is_exempt = path.starts_with(&cli_dir);
             let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));
             if !is_exempt && !is_test && path.extension().is_some_and(|extension| extension == "rs") {
                 let source = fs::read_to_string(&path).expect("source is text");
@@ -247,18 +246,14 @@ fn generic_code_does_not_import_the_maelstrom_module() {
 #[test]
 fn the_core_does_not_name_the_engine_or_compose() {
     let core_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("core/src");
-    // The released error type wraps the engine's error, and the released capsule stores the engine's version.
-    let released_data = ["simulate/error.rs", "capsule/mod.rs", "capsule/provenance.rs"];
+    // The error of a run wraps the engine's error, and a capsule stores the engine's version.
+    let exempt_files = ["simulate/error.rs", "capsule/mod.rs", "capsule/provenance.rs"];
 
     for path in list_files_recursively(&core_dir) {
         let source = fs::read_to_string(&path).expect("source is text").to_lowercase();
         let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let word = ["engine", "ptrace", "gdb", "compose", "docker"].into_iter().find(|word| code.contains(word));
-        assert!(
-            word.is_none() || released_data.iter().any(|file| path.ends_with(file)),
-            "{}: {word:?}",
-            path.display()
-        );
+        assert!(word.is_none() || exempt_files.iter().any(|file| path.ends_with(file)), "{}: {word:?}", path.display());
     }
 }
 
@@ -273,7 +268,7 @@ fn only_netsplit_testing_can_omit_the_engine_compose_and_database_protocols() {
     };
 
     let light = list_packages("netsplit-testing", "");
-    for (package, features) in [("netsplit", ""), ("netsplit", "programs"), ("netsplit-testing", "programs")] {
+    for (package, features) in [("netsplit", ""), ("netsplit-testing", "programs")] {
         let full = list_packages(package, features);
         for name in ["netsplit-processes ", "netsplit-host ", "netsplit-compose ", "postgres-protocol "] {
             assert!(full.contains(name) && !light.contains(name), "{package} with `{features}`: {name}");

@@ -1,7 +1,7 @@
 //! Tests the output modes. With `--format json`, commands print their results as one JSON document per line. With
 //! `--quiet`, only findings are printed.
 
-use netsplit::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 use serde_json::Value;
 
 use crate::program::{netsplit, run_expecting_exit};

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use netsplit::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit};
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use netsplit::judge::{self, Overall, Results};
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
-use netsplit::simulate::{self, Recording};
+use netsplit::simulate;
 use netsplit_checker::{Actor, Kind, Value};
+use netsplit_core::plan::case::Case;
+use netsplit_core::simulate::Recording;
 use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step, Target};
 use netsplit_workloads::{Op, PlannedOp};
 

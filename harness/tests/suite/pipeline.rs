@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use netsplit::capsule::OutputFiles;
 use netsplit::judge::{Overall, Results};
 use netsplit::pipeline::Trial;
-use netsplit::plan::case::Case;
 use netsplit::plan::{BadConfig, Config};
 use netsplit::registry::Registry;
 use netsplit_checker::{Checker, Evidence, History, Verdict};
+use netsplit_core::capsule::OutputFiles;
 use netsplit_core::pipeline::{self, Command};
+use netsplit_core::plan::case::Case;
 use netsplit_workloads::{Workload, retarget};
 
 static CHECK_COUNT: AtomicUsize = AtomicUsize::new(0);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use netsplit::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 use serde_json::Value;
 
 use crate::program::{netsplit, run_expecting_exit};

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit::plan::Config;
-use netsplit::plan::case::Case;
 use netsplit::prelude::*;
 use netsplit::registry::Registry;
+use netsplit_core::plan::case::Case;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use turmoil::net::{TcpListener, TcpStream};
 

@@ -18,11 +18,6 @@ use crate::program_faults::{CallEffect, CallPhase};
 use crate::target::Target;
 pub use parameters::{CutKind, Delay, DiskFaultKind, MessageFault, Skew};
 
-#[doc(hidden)]
-pub use crate::compat::fault_aliases::*;
-#[doc(hidden)]
-pub use crate::compat::in_fault::*;
-
 /// A failure that the nemesis can inject.
 ///
 /// # Examples

@@ -27,11 +27,6 @@ pub use machines::{Machine, Machines, ProgramFaultEvent, ThreadControl};
 pub use programs::OVERRUN_LABEL;
 use state::{ActiveFault, FaultState};
 
-#[doc(hidden)]
-pub use crate::compat::in_inject::*;
-#[doc(hidden)]
-pub use crate::compat::inject_aliases::*;
-
 /// Injects and heals the steps of a schedule, and tracks the active faults.
 pub struct Injector<M> {
     machines: M,

@@ -23,7 +23,6 @@ struct Readme;
 
 mod affinity;
 mod cluster;
-mod compat;
 mod debugging;
 mod event;
 mod exec;
@@ -42,8 +41,6 @@ mod tests;
 
 pub use netsplit_platform::{Emulator, Error, PROJECT_DIRECTORY, Platform, listen_address};
 
-#[doc(hidden)]
-pub use crate::compat::in_root::*;
 pub use affinity::run_pinned_to_cpu;
 pub use cluster::Cluster;
 pub use debugging::{CoreContents, CoreFile, Crash, ProcessInfo};

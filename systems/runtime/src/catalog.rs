@@ -50,7 +50,7 @@ pub struct FlawedVariant {
     pub kind: FlawKind,
 }
 
-/// All flawed variants. They are registered separately because the released [`Catalog`] cannot gain a field.
+/// All flawed variants.
 #[doc(hidden)]
 pub struct FlawedVariants(pub &'static [FlawedVariant]);
 

@@ -33,7 +33,6 @@ pub mod catalog;
 #[doc(hidden)]
 pub mod causes;
 pub mod clients;
-mod compat;
 pub mod drop_in;
 #[doc(hidden)]
 pub mod hooks;
@@ -51,6 +50,3 @@ pub mod test_cluster;
 
 /// The version of `rand` whose traits [`Node::rng`](node::Node::rng) implements.
 pub use rand;
-
-#[doc(hidden)]
-pub use compat::*;

@@ -1,4 +1,4 @@
-//! Derives the lists of systems, flaws and trade-offs from the catalog's entries. The released lists are constants, so this
+//! Derives the lists of systems, flaws and trade-offs from the catalog's entries. The lists are constants, so this
 //! code cannot use iterators.
 
 use netsplit_runtime::catalog::FlawedVariant;

@@ -10,15 +10,12 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::groups) | The HTTP API and its client |
 //! | [`partial_mesh`] | A variant in which each node connects to only a few neighbors |
 
 #[doc(hidden)]
 pub mod api;
 pub mod partial_mesh;
-
-#[doc(hidden)]
-pub use netsplit_runtime::clients::groups as client;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

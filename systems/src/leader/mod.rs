@@ -19,7 +19,7 @@
 //! | `quorum` | Sends a request to all voters and waits for a majority |
 //! | `supervisor` | Acquires and renews the lease, and runs the job while the lease is valid |
 //! | `job` | Allocates numbers |
-//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::leader) | The HTTP API and its client |
 //! | [`buggy`] | Buggy variants |
 
 #[doc(hidden)]
@@ -30,8 +30,6 @@ mod quorum;
 mod supervisor;
 mod voter;
 
-#[doc(hidden)]
-pub use netsplit_runtime::clients::leader as client;
 pub use netsplit_runtime::clients::leader::JobRun;
 
 use std::time::Duration;
@@ -39,8 +37,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-#[doc(hidden)]
-pub use crate::compat::in_leader::*;
 use crate::net::peers::Peers;
 use crate::node::clock::Clock;
 use crate::node::{Node, NodeFuture, spawn};

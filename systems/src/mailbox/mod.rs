@@ -9,23 +9,18 @@
 //! |---|---|
 //! | `channel` | The outgoing channel to one peer |
 //! | `inbox` | The received messages |
-//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::mailbox) | The HTTP API and its client |
 
 #[doc(hidden)]
 pub mod api;
 mod channel;
 mod inbox;
 
-#[doc(hidden)]
-pub use netsplit_runtime::clients::mailbox as client;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_mailbox::*;
 use crate::net::peers::Peers;
 use crate::node::{Node, NodeFuture};
 use crate::servers::serve;

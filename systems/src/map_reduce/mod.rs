@@ -12,7 +12,7 @@
 //! | `reducer` | Stores the counts delivered to this node, by job and chunk |
 //! | `worker` | Maps a chunk and delivers the counts |
 //! | `coordinator` | Persists this node's jobs and runs them to completion |
-//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::map_reduce) | The HTTP API and its client |
 
 #[doc(hidden)]
 pub mod api;
@@ -21,17 +21,12 @@ mod reducer;
 mod words;
 mod worker;
 
-#[doc(hidden)]
-pub use netsplit_runtime::clients::map_reduce as client;
-
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_map_reduce::*;
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::monitor::InvariantMonitor;

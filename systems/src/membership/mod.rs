@@ -17,8 +17,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-#[doc(hidden)]
-pub use crate::compat::in_membership::*;
 use crate::net::call::CallError;
 use crate::net::peers::{Message, Peers};
 use crate::node::spawn;

@@ -8,7 +8,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::ping_pong) | The HTTP API and its client |
 //! | `producer`, `consumer` | The two components of a node |
 //! | `message` | The requests between nodes, and their replies |
 //! | `variant` | The settings of the variants, and the start of a node |
@@ -21,9 +21,6 @@ mod consumer;
 mod message;
 mod producer;
 mod variant;
-
-#[doc(hidden)]
-pub use netsplit_runtime::clients::ping_pong as client;
 
 use std::sync::Arc;
 

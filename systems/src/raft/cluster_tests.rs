@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures::FutureExt;
 use http_body_util::Full;
 use hyper::Request;
+use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::system::parameters::{Parameters, Value};
 
 use super::durable::Record;
@@ -20,7 +21,6 @@ use crate::node::clock::Clock;
 use crate::node::disk::SimulatedDisk;
 use crate::node::journal::Journal;
 use crate::shortener::WriteResult;
-use crate::shortener::client::LinkClient;
 use crate::shortener::state_machine::Proposal;
 use crate::test_cluster::{Cluster, standalone_node};
 

@@ -81,8 +81,6 @@ impl SafetyRules {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::in_raft::*;
 pub(crate) use service::RaftLinks;
 
 /// Starts a Raft node for another system that stores its state as replicated links. `build_router` builds the HTTP

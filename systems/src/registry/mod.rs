@@ -16,15 +16,12 @@
 //! |---|---|
 //! | [`available`] | An always-available registry built on a roster |
 //! | [`consistent`] | A registry built on a replicated log, in which a name never has two holders |
-//! | [`api`], [`client`] | The HTTP API of both registries, and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::registry) | The HTTP API of both registries, and its client |
 
 #[doc(hidden)]
 pub mod api;
 pub mod available;
 pub mod consistent;
-
-#[doc(hidden)]
-pub use netsplit_runtime::clients::registry as client;
 
 use std::future::Future;
 

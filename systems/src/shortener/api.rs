@@ -20,10 +20,8 @@ use super::{
 };
 use crate::annotations::failures::FailureReason;
 
-pub use super::client::FENCING_TOKEN;
-#[doc(hidden)]
-pub use crate::compat::in_shortener_api::*;
 pub use crate::net::call::EFFECT_HEADER;
+pub use netsplit_runtime::clients::shortener::FENCING_TOKEN;
 
 /// The maximum length of a URL, in bytes.
 const MAX_URL_BYTES: usize = 2048;

@@ -1,6 +1,6 @@
 //! The link shortener, which has one HTTP API and many storage implementations.
 //!
-//! Each variant implements [`Links`]. The [`api`] module serves a variant over HTTP, and [`client`] is the matching
+//! Each variant implements [`Links`]. The [`api`] module serves a variant over HTTP, and [`client`](netsplit_runtime::clients::shortener) is the matching
 //! HTTP client.
 //!
 //! | Module | Design |
@@ -42,17 +42,10 @@ pub(crate) mod state_machine;
 pub mod tables;
 mod transaction;
 
-#[doc(hidden)]
-pub use netsplit_runtime::clients::shortener as client;
 pub use netsplit_runtime::clients::shortener::{FencedWriteResult, LockResult, WriteResult, short_code};
-
-#[doc(hidden)]
-pub use crate::compat::shortener_aliases::*;
 
 pub use crate::net::call::Unavailable;
 
-#[doc(hidden)]
-pub use crate::compat::in_shortener::*;
 use async_trait::async_trait;
 use netsplit_runtime::annotations::storage::StoredValue;
 use serde::{Deserialize, Serialize};

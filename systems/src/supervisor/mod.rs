@@ -29,7 +29,7 @@
 //! | `placement` | Assigns children to nodes and determines each node's action |
 //! | `children` | The state of a node's children and its persistence |
 //! | `handoff` | Starts, moves and merges children |
-//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`api`], [`client`](netsplit_runtime::clients::supervisor) | The HTTP API and its client |
 //! | [`buggy`] | Buggy variants |
 //!
 //! Sources: Swarm 3.4 (`Swarm.Tracker`) and Horde 0.9 (its guides on eventual consistency and on state handoff).
@@ -43,16 +43,11 @@ mod placement;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use netsplit_runtime::clients::supervisor as client;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_supervisor::*;
 use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
 use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::client::{completed_jobs, nodes, start, submit_job};
+use netsplit_runtime::clients::supervisor::{completed_jobs, nodes, start, submit_job};
+
 use crate::hash_ring::HashRing;
 use crate::net::Net;
 use crate::net::http::Client;

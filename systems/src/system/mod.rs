@@ -4,8 +4,6 @@
 pub mod bugs;
 pub(crate) mod claims;
 
-#[doc(hidden)]
-pub use crate::compat::in_system::*;
 #[doc(no_inline)]
 pub use netsplit_runtime::system::*;
 

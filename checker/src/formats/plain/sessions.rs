@@ -131,7 +131,7 @@ mod tests {
     use crate::formats::read;
     use crate::history::random::{self, SplitMix};
     use crate::judge;
-    use crate::models::Options;
+    use crate::linearizable::Options;
 
     fn read_fast(text: &str) -> Option<(CompactSessions, Option<&'static str>)> {
         read_plain_sessions(text.as_bytes(), None, Limits::default(), DecompressionLimits::default())

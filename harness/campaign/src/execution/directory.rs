@@ -6,8 +6,6 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::output_dir::Claim;
 
-#[doc(hidden)]
-pub use crate::compat::in_folder::*;
 use crate::specification::spec::{FILE_TYPE, Spec};
 use crate::{CampaignError, Result, capsule, untrusted};
 

@@ -12,8 +12,6 @@ use std::path::{Path, PathBuf};
 use netsplit_core::judge::scenario_coverage::RunCoverage;
 
 use super::record::{AssessedRecord, RunRecord};
-#[doc(hidden)]
-pub use crate::compat::in_journal::*;
 use crate::specification::run_order::RunOrder;
 use crate::specification::spec::Spec;
 use crate::untrusted::{self, sanitize};

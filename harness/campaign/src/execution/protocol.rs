@@ -11,8 +11,6 @@ use netsplit_core::judge::scenario_coverage::RunCoverage;
 use serde::{Deserialize, Serialize};
 
 use super::record::RunSummary;
-#[doc(hidden)]
-pub use crate::compat::in_protocol::*;
 use crate::judge::Signature;
 use crate::plan::to_millis;
 use crate::regressions::Regression;

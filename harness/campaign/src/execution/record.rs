@@ -12,8 +12,6 @@ use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
 use netsplit_diagnosis::{crashes, server_errors};
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_record::*;
 use crate::judge::{Overall, Signature, total_operations};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;

@@ -16,8 +16,6 @@ use netsplit_platform::between_runs;
 use super::clock::now;
 use super::memory;
 use super::protocol::{self, Reply, Request, Response};
-#[doc(hidden)]
-pub use crate::compat::in_worker::*;
 use crate::specification::spec::Limits;
 
 /// The hidden subcommand that starts a worker.

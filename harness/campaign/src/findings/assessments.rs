@@ -1,6 +1,4 @@
 //! The scope of a campaign's verdict for each system.
-//!
-//! The released types for a reply, a run and the results cannot gain a field, so an assessment travels next to them.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -17,8 +17,6 @@ use super::known_issues::KnownIssue;
 use super::outcome::{CampaignDiff, FindingChange, HistoryEntry, Outcome};
 use super::recovery::{self, Remains};
 use super::triggers::{OtherTriggers, is_same_finding};
-#[doc(hidden)]
-pub use crate::compat::in_since::*;
 use crate::execution::archives;
 use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE, TRIGGERS_FILE};
 use crate::regressions::{Regression, RegressionStatus};

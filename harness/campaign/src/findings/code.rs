@@ -31,7 +31,7 @@ pub(crate) struct Code {
 }
 
 impl Code {
-    /// Returns the contents of [`CODE_FILE`]. The released key `values` gets the checksums without passwords.
+    /// Returns the contents of [`CODE_FILE`]. The key `values` gets the checksums without passwords.
     pub(crate) fn to_json(&self) -> String {
         untrusted::pretty_json(&Code { values: self.settings.clone().or_else(|| self.values.clone()), ..self.clone() })
     }

@@ -16,8 +16,6 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::finding::{Finding, FirstRun};
-#[doc(hidden)]
-pub use crate::compat::in_accepted::*;
 use crate::suggestions::{find_line_with_string, resolve_fault_alias, unknown_name_message};
 use crate::{CampaignError, Result, builtin, date, untrusted};
 

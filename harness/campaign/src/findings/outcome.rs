@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::finding::{Finding, FirstRun};
 use super::known_issues::{KnownIssue, KnownIssueReport, KnownIssueState};
 use super::tally::Tally;
-#[doc(hidden)]
-pub use crate::compat::in_outcome::*;
 use crate::regressions::{Regression, RegressionStatus};
 use crate::specification::canary::CanaryResult;
 use crate::specification::spec::{Cell, Spec};

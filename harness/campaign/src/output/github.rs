@@ -9,8 +9,6 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use super::summary;
-#[doc(hidden)]
-pub use crate::compat::in_github::*;
 use crate::findings::Finding;
 use crate::findings::outcome::Outcome;
 use crate::findings::triggers::OtherTriggers;

@@ -8,8 +8,6 @@ use netsplit_diagnosis::checks::goals::describe_miss;
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 
 use super::{next_steps, summary};
-#[doc(hidden)]
-pub use crate::compat::in_junit::*;
 use crate::execution::session::Session;
 use crate::findings::known_issues::KnownIssueReport;
 use crate::findings::occurrences::Occurrences;

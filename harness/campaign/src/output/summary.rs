@@ -6,8 +6,6 @@ use std::time::Duration;
 use netsplit_report::table::Table;
 
 use super::next_steps::{self, SuspectRange, abbreviate_commit};
-#[doc(hidden)]
-pub use crate::compat::in_summary::*;
 use crate::execution::protocol::PlanSize;
 use crate::findings::assessments::{self, Assessments};
 use crate::findings::known_issues::KnownIssueState;

@@ -5,8 +5,6 @@
 //! runs has changed. The canary uses the campaign's own seeds, so each nightly campaign tests different runs.
 
 use super::cell::{Cell, RunParams, RunSize};
-#[doc(hidden)]
-pub use crate::compat::in_canary::*;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::statistics::binomial_interval;

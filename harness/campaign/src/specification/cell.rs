@@ -8,8 +8,6 @@ use netsplit_core::system_name::SystemName;
 use serde::{Deserialize, Serialize};
 
 use crate::SweepError;
-#[doc(hidden)]
-pub use crate::compat::in_cell::*;
 use crate::config::ProgramCluster;
 use crate::deployment::Deployment;
 use crate::pipeline::Trial;

@@ -6,8 +6,6 @@ use netsplit_core::selection::Selection;
 use netsplit_runtime::system::System;
 
 use super::cell::Cell;
-#[doc(hidden)]
-pub use crate::compat::in_cells::*;
 use crate::plan::{LinkLatency, default_mix};
 use crate::registry::{Registry, UnknownNameError};
 

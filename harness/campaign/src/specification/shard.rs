@@ -3,8 +3,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-#[doc(hidden)]
-pub use crate::compat::in_shard::*;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of shards.

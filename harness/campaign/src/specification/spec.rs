@@ -11,8 +11,6 @@ use super::options::{CampaignOptions, Seeds};
 use super::scenarios::ScenarioSelection;
 use super::shard::Shard;
 use super::{canary, seed_load};
-#[doc(hidden)]
-pub use crate::compat::in_spec::*;
 use crate::config::ProgramCluster;
 use crate::plan::{Config, default_mix, to_millis};
 use crate::registry::Registry;

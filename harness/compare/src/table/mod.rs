@@ -5,13 +5,13 @@
 //! | `profile` | Holds the runs, and combines their verdicts. |
 //! | `figures` | Names the figures that requirements and baselines use. |
 //! | `situations` | Computes the same figures for every situation. |
-//! | `released` | Derives the requirements and the CSV columns that name no situation. |
+//! | `overall` | Derives the requirements and the CSV columns that name no situation. |
 //! | `service`, `sightings` | Classify what a design serves under faults, and when it has each anomaly. |
 //! | `scorecard` | Collects the facts from which every statement is derived. |
 
 pub(crate) mod figures;
+pub(crate) mod overall;
 mod profile;
-pub(crate) mod released;
 pub(crate) mod scorecard;
 pub(crate) mod service;
 pub(crate) mod sightings;

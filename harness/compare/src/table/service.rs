@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use netsplit_runtime::system::System;
 
 use super::figures::AVAILABLE_SHARE;
+use super::overall::PlacementRange;
 use super::profile::Profile;
-use super::released::PlacementRange;
 use super::situations::Kinds;
 use crate::inputs::Situation;
 use crate::metrics::observation::Observation;

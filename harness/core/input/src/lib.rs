@@ -8,7 +8,6 @@
 //! | [`suggestions`] | Reports an unknown name, and suggests a known one. |
 //! | [`date`] | Formats and parses dates. |
 
-mod compat;
 pub mod date;
 pub mod suggestions;
 pub mod untrusted;

@@ -6,13 +6,7 @@ use std::time::Duration;
 use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{Operation, Outcome, Value};
 
-#[doc(hidden)]
-pub use crate::compat::in_judge_convergence::*;
 use crate::plan::Plan;
-
-/// The name of [`Agreement`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `Agreement`")]
-pub type Fared = Agreement;
 
 /// How a final read compares with the other reads of the same request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

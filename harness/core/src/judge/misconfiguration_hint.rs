@@ -1,7 +1,5 @@
 //! Detects signs that the test is misconfigured, as opposed to a bug in the system under test.
 
-#[doc(hidden)]
-pub use crate::compat::in_judge_misconfiguration_hint::*;
 use netsplit_checker::{History, Operation, Value};
 
 /// The minimum number of writes and of reads needed to rule out a coincidence.

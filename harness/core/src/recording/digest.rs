@@ -6,8 +6,6 @@ use netsplit_checker::formats::{self, Format};
 use sha2::{Digest, Sha256};
 
 use super::Recording;
-#[doc(hidden)]
-pub use crate::compat::in_recording_digest::*;
 
 /// Returns the SHA-256 hash, in hexadecimal, of the history, the message log, the nodes that failed to recover and any
 /// panic message.

@@ -6,8 +6,6 @@ use std::time::Duration;
 use netsplit_runtime::net::message_log::MessageEvent;
 
 use super::{Recording, digest};
-#[doc(hidden)]
-pub use crate::compat::in_recording_transcript::*;
 
 /// The number of identical lines that are shown before a difference.
 const CONTEXT_LINES: usize = 3;

@@ -26,8 +26,6 @@ use serde::{Deserialize, Serialize};
 use super::commits;
 pub use crate::capsule::{Bug, RequiredOperation};
 use crate::capsule::{Capsule, read_system_and_workload};
-#[doc(hidden)]
-pub use crate::compat::in_regressions::*;
 use crate::deployment::Slot;
 use crate::judge::signature::Signature;
 use crate::output_dir::parent_dir;

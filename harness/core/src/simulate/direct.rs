@@ -146,10 +146,6 @@ impl Machines for BareMachines {
     }
 }
 
-/// The name of [`HistoryWriter`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `HistoryWriter`")]
-pub type Scribe = HistoryWriter;
-
 /// Records the history of a simulation. Clones write to the same history.
 #[derive(Clone, Default)]
 pub struct HistoryWriter {

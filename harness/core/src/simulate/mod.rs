@@ -12,7 +12,7 @@
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `watchdog` | Ends a run in which a task never yields |
 //! | `panics` | Catches panics in node code and reports them as findings |
-//! | [`redis_kind`], [`redis_server`] | A former name of the error of a run, and the version of the real Redis |
+//! | [`redis_server`] | The version of the real Redis |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 //! | `legacy` | The parameters and the TCP that only older plans use |
 
@@ -28,7 +28,6 @@ pub mod main_loop;
 pub mod panics;
 pub mod progress;
 mod readiness;
-pub mod redis_kind;
 pub mod redis_server;
 pub mod shared_history;
 mod state;

@@ -1,7 +1,5 @@
 //! Queries the real `redis-server` that is installed on this machine.
 
-#[doc(hidden)]
-pub use crate::compat::in_simulate_redis_server::*;
 use std::io;
 use std::process::{Command, Stdio};
 

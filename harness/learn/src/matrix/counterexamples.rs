@@ -3,8 +3,6 @@
 use super::aggregate::Aggregate;
 use super::tour::{STOPS, Stop};
 use super::{Scope, SweepError};
-#[doc(hidden)]
-pub use crate::compat::in_comparison_counterexamples::*;
 use crate::judge::Signature;
 use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
@@ -17,10 +15,6 @@ use netsplit_report::table::{Row, Table};
 
 /// The gallery's directory, relative to the comparison page.
 pub const GALLERY_DIR: &str = "gallery";
-
-/// The name of [`Counterexample`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `Counterexample`")]
-pub type Exhibit = Counterexample;
 
 /// Identifies a run that has an anomaly, and records how often similar runs have it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,8 +10,6 @@ use super::measure::Ratio;
 use super::partition_sides;
 use super::row::MatrixRow;
 use super::stored::to_table;
-#[doc(hidden)]
-pub use crate::compat::in_comparison_describe::*;
 use crate::matrix::service_stats::SuccessRate;
 use crate::report::escaped_for_markdown;
 use netsplit_compare::metrics::freshness;
@@ -171,17 +169,6 @@ fn format_duration(time: Option<Duration>) -> String {
 /// Returns the path of a counterexample's HTML report, relative to the page.
 pub fn report_path(counterexample_dir: &str) -> String {
     format!("{counterexample_dir}/report.html")
-}
-
-/// Returns the human-readable table: the detailed columns and a link to each counterexample.
-pub(crate) fn detailed_table(rows: &[MatrixRow]) -> Table {
-    let mut table = Table::from_columns(DETAILED_COLUMNS, rows);
-    table.head.push("Counterexample".to_owned());
-    for (cells, row) in table.rows.iter_mut().zip(rows) {
-        let text = counterexample_link(row).or_else(|| row.anomaly().map(escaped_for_markdown));
-        cells.push(text.unwrap_or_else(placeholder));
-    }
-    table
 }
 
 fn counterexample_link(row: &MatrixRow) -> Option<String> {

@@ -14,8 +14,6 @@ use netsplit_runtime::system::{Offer, System};
 
 use super::Scope;
 use super::row::MatrixRow;
-#[doc(hidden)]
-pub use crate::compat::in_comparison_choice::*;
 use crate::registry::Registry;
 
 /// A design and the example system that implements it.
@@ -101,7 +99,8 @@ pub(super) const FOOTNOTE: &str = "The figures are those of `netsplit compare`, 
 
 /// The table of designs, followed by the user's own systems.
 pub struct Designs {
-    pub(crate) summary: Summary,
+    /// The figures, with one column for each system.
+    pub summary: Summary,
 }
 
 impl Designs {
@@ -139,18 +138,18 @@ impl Designs {
         Ok(Designs { summary })
     }
 
-    /// Measures the designs with one seed and the default cluster. The table is empty if a system cannot run.
+    /// Measures the designs with one seed and the default cluster.
+    #[cfg(test)]
     pub(crate) fn with_defaults(rows: &[MatrixRow], registry: &Registry) -> Designs {
         let scope = Scope {
             registry: registry.clone(),
             systems: Vec::new(),
             nemeses: Vec::new(),
             seeds: 1,
-            size: RunSize::default(),
+            size: netsplit_campaign::specification::cell::RunSize::default(),
             cluster: None,
         };
-        let no_designs = |_| Designs { summary: overview(&[]) };
-        Designs::for_rows(rows, &scope, &Jobs::quiet()).unwrap_or_else(no_designs)
+        Designs::measure_from(0, rows, &scope, &Jobs::quiet()).expect("the built-in systems can run")
     }
 }
 

@@ -7,8 +7,6 @@ use super::aggregate::Aggregate;
 use super::counterexamples::{self, Counterexample};
 use super::tour::STOPS;
 use crate::capsule;
-#[doc(hidden)]
-pub use crate::compat::in_comparison_gallery::*;
 use crate::shrink::{Size, with_experiments};
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};

@@ -1,7 +1,5 @@
 //! Checks the comparison against published results about these systems, and explains any difference.
 
-#[doc(hidden)]
-pub use crate::compat::in_comparison_literature::*;
 use crate::registry;
 use netsplit_report::table::{Row, Table};
 

@@ -2,15 +2,13 @@
 
 use std::time::Duration;
 
-use netsplit_checker::linearizable::Limits;
+use netsplit_checker::Limits;
 use netsplit_checker::registers::hierarchy::ModelVerdicts;
 use netsplit_checker::{History, Value, Verdict};
 use netsplit_runtime::system::Level;
 
 use super::model_results::{ModelResult, ModelStatus};
 pub use super::service_stats::ServiceStats;
-#[doc(hidden)]
-pub use crate::compat::in_comparison_measure::*;
 use crate::judge::{Run, Signature, convergence};
 use crate::pipeline::Trial;
 use crate::plan::Plan;

@@ -7,8 +7,6 @@ use maud::{Html, html};
 use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
 use super::measure::Measurement;
 use super::{Scope, workloads};
-#[doc(hidden)]
-pub use crate::compat::in_comparison_messages::*;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};

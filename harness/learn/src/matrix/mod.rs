@@ -36,12 +36,6 @@ mod tour;
 #[cfg(test)]
 mod tests;
 
-/// The module path used in version 0.1.0, kept for compatibility.
-#[doc(hidden)]
-pub mod cell {
-    pub use super::aggregate::Aggregate as Cell;
-}
-
 use std::time::Duration;
 
 use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
@@ -49,9 +43,6 @@ use netsplit_compare::plans::Run;
 use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::retarget::RETARGET;
 
-#[doc(hidden)]
-pub use crate::compat::in_comparison::*;
-use crate::pipeline::Trial;
 use crate::registry::Registry;
 use crate::simulate;
 use aggregate::Aggregate;
@@ -119,19 +110,6 @@ impl Scope {
     fn compared_system(&self, system: &'static System) -> ComparedSystem {
         let registry = self.registry.with_optional_cluster(self.cluster_for(system.name));
         ComparedSystem { label: system.name.to_owned(), system, registry }
-    }
-
-    /// Runs each cell with each seed and applies `extract` to every run. The results are ordered by cell, then by seed.
-    pub(crate) fn run_from<T: Send>(
-        &self,
-        first_seed: u64,
-        cells: &[Cell],
-        jobs: &Jobs<'_>,
-        extract: impl Fn(&Trial) -> T + Sync,
-    ) -> Result<Vec<(RunParams, T)>, JobsError<SweepError>> {
-        let runs = self.runs(first_seed, cells);
-        let results = jobs.try_map(&runs, |params| Ok(extract(&params.run(&self.registry)?)))?;
-        Ok(runs.into_iter().zip(results).collect())
     }
 
     fn runs(&self, first_seed: u64, cells: &[Cell]) -> Vec<RunParams> {

@@ -1,7 +1,5 @@
 //! Finds the strongest consistency model that held in every run of a group.
 
-#[doc(hidden)]
-pub use crate::compat::in_comparison_rungs::*;
 use netsplit_checker::Verdict;
 
 /// The result of checking one consistency model.

@@ -12,8 +12,6 @@ use super::literature::{ExpectationResult, check_expectations};
 use super::messages;
 use super::row::MatrixRow;
 use super::stored::to_table;
-#[doc(hidden)]
-pub use crate::compat::in_comparison_page::*;
 use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
 use netsplit_compare::side_by_side::Summary;
 use netsplit_report::table::{Table, sortable};

@@ -12,11 +12,6 @@ use super::partition_sides::{Availability, by_side};
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
-/// The conditions under which latency is measured.
-pub const DEFINITION: &str = "The median and the 99th percentile (p50 / p99) of the successful requests, in simulated time. \
-    The first fifth of each run does not count. Without faults, neither does a client's first request to a node, which \
-    opens a connection.";
-
 /// The availability, latency and traffic of the main phase, without its first fifth.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServiceStats {

@@ -6,8 +6,6 @@ use netsplit_runtime::system::Level;
 
 use super::model_results::ModelResults;
 use super::row::{MatrixRow, Sighting};
-#[doc(hidden)]
-pub use crate::compat::in_comparison_stored::*;
 use crate::matrix::service_stats::{ServiceFigures, SuccessRate};
 use netsplit_compare::statistics::{Ratio, fraction, to_ms, to_u64};
 use netsplit_compare::wording::cell::format_number;
@@ -134,8 +132,7 @@ fn parse_duration(row: &Row<'_>, column: &str) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
-    use super::{parse_aggregates, parse_rows, to_table};
-    use crate::matrix::describe::data_table;
+    use super::{parse_rows, to_table};
     use netsplit_report::table::Table;
 
     #[test]
@@ -143,11 +140,6 @@ mod tests {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/matrix.csv");
         let text = std::fs::read_to_string(path).expect("the repository contains the comparison");
         let table = Table::from_csv(&text).expect("it is the table that `netsplit matrix` writes");
-        let round_tripped = data_table(&parse_aggregates(&table));
-        for (row, round_tripped_row) in table.rows.iter().zip(&round_tripped.rows) {
-            assert_eq!(row, round_tripped_row);
-        }
-        assert_eq!(table.rows.len(), round_tripped.rows.len());
         assert_eq!(to_table(&parse_rows(&table)).rows, table.rows);
     }
 
@@ -155,10 +147,9 @@ mod tests {
     fn a_table_without_sample_sizes_keeps_its_figures() {
         let table = Table::from_csv("system,available,p50_ms,p99_ms,messages_per_operation\nraft,0.6251,20,90,4.5\n");
         let table = table.unwrap();
-        for written in [to_table(&parse_rows(&table)), data_table(&parse_aggregates(&table))] {
-            let row = written.rows().next().unwrap();
-            let columns = ["available", "requests", "available_minority", "p50_ms", "p99_ms", "messages_per_operation"];
-            assert_eq!(columns.map(|column| row.text(column)), ["0.6251", "", "", "20.0000", "90.0000", "4.5000"]);
-        }
+        let written = to_table(&parse_rows(&table));
+        let row = written.rows().next().unwrap();
+        let columns = ["available", "requests", "available_minority", "p50_ms", "p99_ms", "messages_per_operation"];
+        assert_eq!(columns.map(|column| row.text(column)), ["0.6251", "", "", "20.0000", "90.0000", "4.5000"]);
     }
 }

@@ -5,8 +5,10 @@ use std::time::Duration;
 use netsplit_runtime::system::Level;
 
 use super::aggregate::Aggregate;
+use super::design_table::Designs;
 use super::measure::Ratio;
 use super::model_results::{ModelResults, ModelStatus};
+use super::row::MatrixRow;
 use super::*;
 use netsplit_compare::experiment::Experiment;
 use netsplit_compare::inputs::Situation;
@@ -24,7 +26,7 @@ fn measure_system(system: &str, nemesis: &str, seeds: u64) -> Aggregate {
         size: RunSize { rate: 40, ..RunSize::with_length(Duration::from_secs(5)) },
         cluster: None,
     };
-    let mut aggregates = scope.measure(&scope.cells(), &Jobs::quiet()).expect("no Redis is needed");
+    let mut aggregates = scope.measure_from(0, &scope.cells(), &Jobs::quiet()).expect("no Redis is needed");
     assert_eq!(aggregates.len(), 1);
     aggregates.remove(0)
 }
@@ -151,6 +153,12 @@ fn every_system_is_compared_with_a_supported_workload() {
     }
 }
 
+fn render_html(aggregates: &[Aggregate], command: &str) -> String {
+    let rows: Vec<MatrixRow> = aggregates.iter().map(MatrixRow::from).collect();
+    let designs = Designs::with_defaults(&rows, &Registry::builtin());
+    page::html_page(&rows, &designs, &Table::default(), &Table::default(), false, command)
+}
+
 #[test]
 fn page_escapes_hostile_names_and_allows_only_its_own_scripts() {
     let hostile_name = "\"><script>alert(1)</script><img src=x onerror=alert(1)>";
@@ -161,11 +169,13 @@ fn page_escapes_hostile_names_and_allows_only_its_own_scripts() {
         anomaly: hostile_name.into(),
     };
     aggregate.first = Some(("set".into(), 0, signature));
-    let page = page::render_html(std::slice::from_ref(&aggregate), hostile_name, &Registry::builtin());
+    let page = render_html(std::slice::from_ref(&aggregate), hostile_name);
     assert_eq!(page.matches("<script").count(), 2);
     assert!(!page.contains("<img") && page.contains("&lt;script&gt;"));
     assert!(page.contains("default-src 'none'"));
-    let markdown = describe::render_markdown(&[aggregate], "netsplit matrix", &Registry::builtin());
+    let rows = [MatrixRow::from(&aggregate)];
+    let markdown =
+        describe::markdown_page(&rows, &Designs::with_defaults(&rows, &Registry::builtin()), "netsplit matrix");
     assert!(!markdown.contains("<script") && !markdown.contains("<img"));
 }
 
@@ -187,7 +197,7 @@ fn the_chart_lists_each_system_under_the_strongest_model_that_held() {
     let without_registers =
         Aggregate { rungs: ModelResults::default(), ..partition_aggregate("mails", ModelStatus::Holds, 4) };
     let aggregates = [violating_aggregate, partition_aggregate("waits", ModelStatus::Holds, 1), without_registers];
-    let page = page::render_html(&aggregates, "netsplit matrix", &Registry::builtin());
+    let page = render_html(&aggregates, "netsplit matrix");
     let chart = &page[page.rfind("<svg").expect("there is a chart")..page.rfind("</svg>").expect("which ends")];
     let positions = ["linearizable<", "waits<", "100% / 25%<", "none of these models<", "tells-lies<"];
     let positions = positions.map(|text| chart.find(text).unwrap_or_else(|| panic!("no {text} in {chart}")));

@@ -7,8 +7,6 @@ use std::collections::BTreeSet;
 
 use super::bugs::{BUGS, Bug};
 use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, MedianExampleSize};
-#[doc(hidden)]
-pub use crate::compat::in_planted_bugs_describe::*;
 use crate::report::{escaped_for_markdown, format_count};
 use netsplit_campaign::statistics::wilson_interval;
 use netsplit_report::table::{Row, Table, format_or_empty};

@@ -16,8 +16,6 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Range;
 
-#[doc(hidden)]
-pub use crate::compat::in_planted_bugs::*;
 use crate::judge::Signature;
 use crate::registry::Registry;
 use crate::shrink::Size;
@@ -53,10 +51,6 @@ pub fn test_seeds(
     }
     Ok(result)
 }
-
-/// The name of [`BugResult`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `BugResult`")]
-pub type Fared = BugResult;
 
 /// The detection results for one bug.
 #[derive(Clone, Debug, PartialEq, Eq)]

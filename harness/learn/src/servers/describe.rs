@@ -9,8 +9,6 @@ use netsplit_core::config::built_in::{BuiltInServer, Citation};
 use netsplit_report::table::{Row, Table, format_or_empty};
 
 use super::{SeedResults, ServerResult};
-#[doc(hidden)]
-pub use crate::compat::in_servers_describe::*;
 use crate::costs;
 use crate::report::layout::render_inline_code;
 use crate::report::{escaped_for_markdown, format_count};

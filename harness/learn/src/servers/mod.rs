@@ -20,8 +20,6 @@ use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::config::find_installed_program;
 use netsplit_core::config::plugin::built_in_servers;
 
-#[doc(hidden)]
-pub use crate::compat::in_servers::*;
 use crate::judge::{Overall, Signature};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;

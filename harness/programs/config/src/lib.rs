@@ -23,7 +23,6 @@
 pub mod application;
 pub mod built_in;
 pub mod clients;
-mod compat;
 pub mod drills;
 pub mod external;
 mod format;
@@ -304,14 +303,6 @@ with_optional_keys! {
         pub files: BTreeMap<String, Template<NodeContext>>,
     }
 }
-
-/// A deprecated alias for [`NodeOverride`].
-#[deprecated(since = "0.2.0", note = "renamed to `NodeOverride`")]
-pub type Instead = NodeOverride;
-
-/// A deprecated alias for [`ExtraNodes`].
-#[deprecated(since = "0.2.0", note = "renamed to `ExtraNodes`")]
-pub type Also = ExtraNodes;
 
 /// A supporting program that runs on its own nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! The one link-time hook for real programs.
 //!
-//! Released functions such as `Trial::run` take a plan and nothing else, so they must find the code for its config
+//! Functions such as `Trial::run` take a plan and nothing else, so they must find the code for its config
 //! themselves. `netsplit-host` registers a [`ProgramPlugin`], and a build without that crate has none.
 
 use std::collections::{BTreeMap, BTreeSet};

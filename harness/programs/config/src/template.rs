@@ -10,8 +10,6 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-#[doc(hidden)]
-pub use crate::compat::in_cluster_template::*;
 use crate::placeholders::{self, Segment, TripleBraces};
 use crate::request_config::RequestOptions;
 use crate::suggestions::did_you_mean;

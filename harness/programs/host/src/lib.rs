@@ -14,7 +14,6 @@
 //!
 //! [`netsplit_programs`] reads configs and implements their clients, and [`netsplit_diagnosis`] judges the recordings.
 
-mod compat;
 mod deployment;
 #[cfg(test)]
 #[path = "../../../core/src/fuzz.rs"]

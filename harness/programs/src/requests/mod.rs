@@ -29,7 +29,7 @@ pub(crate) mod pages;
 pub(crate) mod protocol;
 pub(crate) mod redirects;
 mod requester;
-pub mod route;
+pub(crate) mod route;
 mod selector;
 pub(crate) mod table_request;
 mod target;

@@ -6,7 +6,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-pub use netsplit_core::config::clients::{Discover, Retry};
+pub(crate) use netsplit_core::config::clients::{Discover, Retry};
 use netsplit_runtime::net::call::CallError;
 
 use crate::config_types::{ClientVersion, ProgramCluster, Request, node_address, split_node_name};

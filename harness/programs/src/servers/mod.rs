@@ -14,8 +14,6 @@ mod zookeeper;
 
 use netsplit_runtime::system::description::{FailureMode, SystemDescription};
 
-#[doc(hidden)]
-pub use crate::compat::in_cluster_ready_made::*;
 pub use netsplit_core::config::built_in::{BuiltInServer, Citation, Server};
 
 /// All built-in cluster configs.

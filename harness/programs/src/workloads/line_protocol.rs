@@ -16,8 +16,6 @@ use serde_json::{Value as Json, json};
 
 pub use super::ClientWorkload;
 use super::WorkloadDefinition;
-#[doc(hidden)]
-pub use crate::compat::in_cluster_lines::*;
 use crate::requests::excerpt;
 
 /// A response from a client program.

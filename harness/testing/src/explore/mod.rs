@@ -24,8 +24,6 @@ use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::Workload;
 
-#[doc(hidden)]
-pub use crate::compat::in_explore::*;
 pub use failure::TestFailure;
 use netsplit_core::capsule::{self, Capsule};
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;

@@ -5,7 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use super::server::{Conn, RedisServer};
 use bytes::{Bytes, BytesMut};
-use netsplit_systems::redis::{Engine, Session, encode_request};
+use netsplit_runtime::redis::{Engine, Session, encode_request};
 use redis_protocol::resp2::decode::decode_bytes;
 use redis_protocol::resp2::types::BytesFrame;
 

@@ -1,6 +1,6 @@
 //! Tests the append-only log. Replaying any prefix of the log must restore a state that once existed.
 
-use netsplit_systems::redis::{Engine, aof};
+use netsplit_runtime::redis::{Engine, aof};
 use proptest::prop_assert_eq;
 use proptest::strategy::{Strategy, ValueTree};
 

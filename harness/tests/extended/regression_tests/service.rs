@@ -11,8 +11,8 @@ use axum::http::{Request, StatusCode};
 use axum::routing::{get, post};
 use http_body_util::Full;
 use netsplit::prelude::*;
-use netsplit::systems::http;
 use netsplit::workloads::over_http;
+use netsplit_runtime::net::http;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use netsplit::drop_in::tokio::net::{TcpListener, TcpStream};
 use netsplit::nemesis::{CutKind, Fault, MessageFault, Step, Target};
-use netsplit::plan::case::Case;
 use netsplit::plan::{Config, LinkLatency, Plan};
 use netsplit::prelude::*;
 use netsplit::registry::Registry;
 use netsplit::runtime::system::Offer;
+use netsplit_core::plan::case::Case;
 
 use super::probe::{self, Observation, PORT};
 use super::table::{self, FAULT_MS, ROWS, Row};

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use netsplit::checker::Kind;
 use netsplit::nemesis::{Fault, Step, Target};
-use netsplit::plan::case::Case;
 use netsplit::plan::{Config, Plan};
 use netsplit::registry::Registry;
 use netsplit::systems::shortener::short_code;
 use netsplit::workloads::{Op, PlannedOp};
+use netsplit_core::plan::case::Case;
 
 const URL: &str = "https://example.com/0";
 

@@ -9,11 +9,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit::checker::{History, Outcome, formats};
-use netsplit::plan::case::Case;
 use netsplit::plan::{Config, Latency, Plan};
 use netsplit::registry::Registry;
 use netsplit::systems::shortener::short_code;
 use netsplit::workloads::{Op, PlannedOp};
+use netsplit_core::plan::case::Case;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

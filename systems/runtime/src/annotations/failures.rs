@@ -79,7 +79,7 @@ pub struct RecordedErrors {
 }
 
 thread_local! {
-    /// The errors of the current run. Each run has its own thread, and released error types have no room for this data.
+    /// The errors of the current run. Each run has its own thread.
     pub static ERRORS: RefCell<RecordedErrors> = RefCell::default();
 }
 

@@ -5,8 +5,6 @@ use std::sync::Arc;
 use hyper::Method;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::in_clients_mailbox::*;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;

@@ -5,8 +5,6 @@ use std::sync::Arc;
 
 use hyper::Method;
 
-#[doc(hidden)]
-pub use crate::compat::in_clients_map_reduce::*;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;

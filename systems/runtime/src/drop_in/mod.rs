@@ -46,8 +46,6 @@ use ::tokio::runtime::{Handle, RuntimeFlavor};
 use ::tokio::task::{JoinHandle, LocalSet};
 use send_wrapper::SendWrapper;
 
-#[doc(hidden)]
-pub use crate::compat::in_drop_in::*;
 use crate::net::Net;
 use crate::node::Node;
 use crate::node::disk::Disk;

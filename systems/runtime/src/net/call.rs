@@ -1,8 +1,6 @@
 //! Errors that describe whether a failed request took effect. A node reports the failure as [`Unavailable`], and the
 //! caller receives a [`CallError`].
 
-#[doc(hidden)]
-pub use crate::compat::in_net_call::*;
 use axum::response::{IntoResponse, Response as Answer};
 use bytes::Bytes;
 use hyper::header::HeaderName;

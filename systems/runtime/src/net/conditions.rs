@@ -24,9 +24,6 @@ use crate::net::traffic::TrafficTracker;
 use crate::node::rng::labeled_rng;
 use crate::sync::Mutex;
 
-#[doc(hidden)]
-pub use crate::compat::conditions_aliases::*;
-
 /// The fault rates and bandwidth limit for one direction of a link. Rates are per thousand messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

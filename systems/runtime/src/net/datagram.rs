@@ -15,8 +15,6 @@ use turmoil::net::UdpSocket;
 use super::message_log::{Connection, MessageEvent, now};
 use super::tap::SocketAction;
 use super::{Backend, Net, SegmentState};
-#[doc(hidden)]
-pub use crate::compat::in_net_datagram::*;
 use crate::node::process;
 
 /// The size of the largest datagram that can be received without truncation.

@@ -10,9 +10,6 @@ use super::contents::MessageContents;
 use crate::causes::CauseRecorder;
 use crate::sync::Mutex;
 
-#[doc(hidden)]
-pub use crate::compat::message_log_aliases::*;
-
 /// The kind of an entry in the message log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

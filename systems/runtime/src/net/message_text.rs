@@ -3,8 +3,6 @@
 use serde_json::{Map, Value};
 
 use super::wire_message::{Frame, FrameBody, HttpMessage, HttpStart, WireMessage, decode_redis};
-#[doc(hidden)]
-pub use crate::compat::in_net_message_text::*;
 
 /// The separator between messages that were sent in a single write.
 const SEPARATOR: &str = " · ";

@@ -15,8 +15,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-#[doc(hidden)]
-pub use crate::compat::in_net_rpc::*;
 use crate::net::call::CallError;
 use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::net::{Net, Stream, debug_log};

@@ -12,8 +12,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::frame::HEADER_BYTES;
 use crate::annotations::checks::CHECKS_HOST;
-#[doc(hidden)]
-pub use crate::compat::in_net_traffic::*;
 use crate::node::REDIS_HOST;
 use crate::sync::Mutex;
 

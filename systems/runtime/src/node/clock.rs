@@ -5,8 +5,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::in_node_clock::*;
 use crate::net::message_log;
 use crate::sync::Mutex;
 

@@ -10,8 +10,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::annotations::storage::Place;
-#[doc(hidden)]
-pub use crate::compat::in_node_journal::*;
 use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::node::disk::replay_cache::ReplayedPrefix;
 use crate::node::disk::{Disk, DiskError};

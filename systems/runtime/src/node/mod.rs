@@ -31,8 +31,6 @@ use std::sync::Arc;
 use rand_chacha::ChaCha8Rng;
 
 use crate::behavior::Behavior;
-#[doc(hidden)]
-pub use crate::compat::in_node::*;
 use crate::net::Net;
 use crate::node::clock::{Clock, START_TIME};
 use crate::node::disk::Disk;

@@ -23,9 +23,6 @@ use std::time::Duration;
 
 use crate::net::message_log;
 
-#[doc(hidden)]
-pub use crate::compat::monitor_aliases::*;
-
 /// Checks the state that nodes report against their invariants. All nodes in a run share one monitor, and clones share
 /// the same state.
 #[derive(Clone, Debug, Default)]

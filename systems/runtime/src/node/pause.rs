@@ -11,8 +11,6 @@ use futures::future::LocalBoxFuture;
 
 use super::process::Process;
 use crate::causes::Parents;
-#[doc(hidden)]
-pub use crate::compat::pause_aliases::*;
 use crate::sync::Mutex;
 
 /// A gate that pauses one process while it is closed. Clones control the same gate.

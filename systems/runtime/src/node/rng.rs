@@ -1,8 +1,6 @@
 //! Labeled random number generators. The same seed and label always produce the same sequence, regardless of how other
 //! generators are used.
 
-#[doc(hidden)]
-pub use crate::compat::in_node_dice::*;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
 use sha2::{Digest, Sha256};

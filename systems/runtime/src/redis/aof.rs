@@ -15,8 +15,6 @@ use bytes::{Bytes, BytesMut};
 use super::keyspace::{Keyspace, Value};
 use super::request::parse_request;
 use super::{Engine, Reply, Session, encode_request};
-#[doc(hidden)]
-pub use crate::compat::in_redis_aof::*;
 use crate::node::disk::replay_cache::ReplayedPrefix;
 
 /// The result of replaying a log.

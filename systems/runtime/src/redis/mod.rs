@@ -75,8 +75,6 @@ mod resp3;
 mod session;
 mod unsupported;
 
-#[doc(hidden)]
-pub use crate::compat::in_redis::*;
 pub use embedded::EmbeddedRedis;
 pub use engine::{CommandOutput, Engine};
 #[doc(hidden)]

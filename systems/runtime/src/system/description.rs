@@ -1,7 +1,5 @@
 //! Describes how a system works and how that design leads to anomalies. Reports use these descriptions to explain
 //! failures. Each description is defined next to the system's code, so a new system comes with its own explanation.
-#[doc(hidden)]
-pub use crate::compat::in_system_description::*;
 /// An entry in [`FailureMode::anomalies`] that matches every kind of transaction cycle in Adya's classification (`G0`,
 /// `G1c`, `G-single`, `G2-item`).
 pub const ANY_CYCLE_ANOMALY: &str = "cycle";

@@ -33,8 +33,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::api;
-#[doc(hidden)]
-pub use crate::compat::in_shortener_atomic_commit::*;
 use crate::servers::serve;
 
 use crate::hash_ring::HashRing;

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::clients::shortener::LinkClient;
+
 use super::{ProtocolConfig, THREE_PHASE_CONFIG, TWO_PHASE_CONFIG, start};
 use crate::hash_ring::HashRing;
 use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
-use crate::shortener::client::LinkClient;
 use crate::shortener::{FencedWriteResult, LockResult, WriteResult, short_code};
 use crate::test_cluster::Cluster;
 

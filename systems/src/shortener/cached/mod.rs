@@ -31,9 +31,6 @@ use crate::node::{Node, spawn};
 use cache::{Cache, Entry};
 use redirect_counter::{ListLengths, RedirectCounter, Segment};
 
-#[doc(hidden)]
-pub use crate::compat::cached_aliases::*;
-
 /// The timeout for a call to Redis or to a peer. A request may need both calls, and its client times out after one
 /// second.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);

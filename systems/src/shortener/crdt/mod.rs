@@ -37,8 +37,6 @@ mod version;
 use async_trait::async_trait;
 
 use super::{Links, Target, Unavailable, WriteResult};
-#[doc(hidden)]
-pub use crate::compat::in_shortener_crdt::*;
 pub use catalog::CRDT;
 use link::Rank;
 use store::Store;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::join_all;
+use netsplit_runtime::clients::shortener::LinkClient;
 use tokio::time::{Instant, sleep};
 
 use super::operation::{Operation, Outcome};
@@ -13,7 +14,6 @@ use crate::net::Net;
 use crate::net::http::Client;
 use crate::node::disk::SimulatedDisk;
 use crate::redis::AppendFsync;
-use crate::shortener::client::LinkClient;
 use crate::shortener::link_write::Write;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;

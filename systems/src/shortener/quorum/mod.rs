@@ -44,8 +44,6 @@ mod tests;
 use async_trait::async_trait;
 
 use super::{Links, Target, Unavailable, WriteResult};
-#[doc(hidden)]
-pub use crate::compat::in_shortener_quorum::*;
 pub use catalog::QUORUM;
 use coordinator::NoQuorumError;
 use register::Register;

@@ -3,6 +3,7 @@
 //! Sources: Gifford, "Weighted voting for replicated data" (1979), for the overlap of quorums, and `DeCandia` et al. 2007
 //! (Dynamo) for timestamps, hints and sloppy quorums.
 
+use netsplit_runtime::clients::shortener::UPSERTS;
 use netsplit_runtime::system::parameters::{
     Consequences, Design, Domain, Hazard, Parameter, Parameters, REGIONS, Value, Weakness,
 };
@@ -13,7 +14,6 @@ use super::quorums::QuorumRule;
 use super::variant::{HandoffPolicy, ReadRepair, VariantConfig};
 use super::version::VersionSource;
 use crate::node::majority;
-use crate::shortener::client::UPSERTS;
 use crate::system::Offer;
 use crate::system::description::SystemDescription;
 use crate::system::{Level, LossReason, System, claims};

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::system::parameters::Value;
 
 use super::message::{Reply, Request};
@@ -18,7 +19,6 @@ use crate::net::http::Client;
 use crate::node::Node;
 use crate::node::disk::{DiskFault, SimulatedDisk};
 use crate::node::fail_stop::FailStop;
-use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::{Cluster, standalone_node};
 use netsplit_runtime::system::parameters::Parameters;

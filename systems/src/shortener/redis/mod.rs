@@ -20,8 +20,6 @@ use super::{
     FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
     claim_result, create_result,
 };
-#[doc(hidden)]
-pub use crate::compat::in_shortener_redis::*;
 pub use catalog::REDIS;
 use variant::{Cache, VariantConfig};
 

@@ -57,8 +57,6 @@ mod txn_functions;
 use futures::future::try_join;
 
 use super::api;
-#[doc(hidden)]
-pub use crate::compat::in_shortener_tables::*;
 use crate::node::fail_stop::FailStop;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::clients::shortener::LinkClient;
+
 use super::{DEFAULT_CONFIG, VariantConfig, start};
 use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::node::NodeFuture;
-use crate::shortener::client::LinkClient;
 use crate::shortener::{FencedWriteResult, LockResult, WriteResult};
 use crate::test_cluster::Cluster;
 

@@ -154,9 +154,3 @@ fn required_faults(registry: &Registry, system: &System) -> &'static [Nemesis] {
 pub(crate) fn is_ping_pong_or_shortener(system: &System) -> bool {
     system.offers.iter().any(|offer| matches!(offer, Offer::Links | Offer::Pings))
 }
-
-#[doc(hidden)]
-pub use choose_workload_and_nemeses as suited;
-
-#[doc(hidden)]
-pub use crate::compat::in_plan_default_mix::*;

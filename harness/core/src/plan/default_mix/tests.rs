@@ -92,7 +92,7 @@ fn every_workload_meets_every_main_fault() {
 
 #[test]
 fn only_an_example_system_varies_in_size() {
-    static OWN: [System; 1] = [System { about: "a user's own Raft", ..netsplit_systems::shortener::raft::RAFT }];
+    static OWN: [System; 1] = [System { about: "a user's own Raft", ..netsplit_systems::raft::RAFT }];
     assert_eq!(example_nodes(&Registry::new(&OWN), "raft", 1), None);
     assert_eq!(example_duration(&Registry::new(&OWN), "raft", 1), None);
 
@@ -122,7 +122,7 @@ fn crash_tolerant_system_mostly_gets_crash_only_faults() {
 #[test]
 fn unclaimed_faults_are_filtered_out() {
     const PARTITION_CLAIM: Claim = Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false };
-    let system = System { claims: &[PARTITION_CLAIM], ..netsplit_systems::shortener::raft::RAFT };
+    let system = System { claims: &[PARTITION_CLAIM], ..netsplit_systems::raft::RAFT };
     assert_eq!(join_tolerated_nemeses(&system, &[], [PARTITION, CRASH].iter()), "partition");
     assert_eq!(join_tolerated_nemeses(&system, &[], [BLACKOUT].iter()), "swarm");
     assert_eq!(join_tolerated_nemeses(&system, &[], [NONE].iter()), "none");

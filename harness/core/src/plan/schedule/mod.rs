@@ -25,8 +25,6 @@ use std::collections::BTreeMap;
 
 use netsplit_nemesis::Schedule;
 
-#[doc(hidden)]
-pub use crate::compat::in_plan_schedule::*;
 pub use read::{ScheduleError, read};
 pub use write::write;
 

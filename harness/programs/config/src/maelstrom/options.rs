@@ -11,8 +11,6 @@ use serde_json::json;
 
 pub use super::topology::Topology;
 use crate::ProgramCluster;
-#[doc(hidden)]
-pub use crate::compat::in_cluster_maelstrom_options::*;
 use crate::template::{NodeContext, Template};
 
 /// The Maelstrom workload to run.

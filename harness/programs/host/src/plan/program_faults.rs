@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::registry::Registry;
-use netsplit_nemesis::application::{CALLS, COMMAND, UPGRADE, lasting_faults, spread_over_phase};
+use netsplit_nemesis::application::{CALLS, COMMAND, UPGRADE, fault_per_episode, spread_over_phase};
 use netsplit_nemesis::program_faults::ORIGINAL_VERSION;
 use netsplit_nemesis::{Fault, Nemesis, Phase, Schedule, Target};
 use netsplit_runtime::node::rng::labeled_rng;
@@ -60,7 +60,7 @@ pub(crate) fn command_schedule(
         let node = cluster.service_nodes(&definition.service, nodes).choose(rng).cloned();
         Fault::Exec { hosts: node.into_iter().map(Target::Host).collect(), command: (*name).clone() }
     };
-    (!commands.is_empty()).then(|| lasting_faults(rng, phase, generate))
+    (!commands.is_empty()).then(|| fault_per_episode(rng, phase, generate))
 }
 
 /// Restarts the nodes of a random version one at a time, and rolls them back in half of the runs. Returns `None` if the

@@ -17,10 +17,6 @@ use sortable::Column;
 /// The spaces between two columns in a terminal.
 const COLUMN_GAP: usize = 2;
 
-/// The name of [`Table`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "renamed to `Table`")]
-pub type Sheet = Table;
-
 /// A table of text. Every row must have one cell per column.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use netsplit_systems::redis::take_request;
+use netsplit_runtime::redis::take_request;
 use redis_protocol::resp2::decode::decode_range;
 
 #[cfg(not(unix))]

@@ -23,7 +23,7 @@ pub trait IntoHeaderValue<Marker> {
 
 impl<T: AsRef<str>> IntoHeaderValue<String> for T {
     fn into_header_value(self) -> Result<HeaderValue> {
-        // Released programs may pass text that is not ASCII, which `http` accepts only as bytes.
+        // Programs may pass text that is not ASCII, which `http` accepts only as bytes.
         HeaderValue::from_bytes(self.as_ref().as_bytes()).map_err(Error::builder)
     }
 }

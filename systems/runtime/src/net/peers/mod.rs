@@ -24,8 +24,6 @@ use tokio::sync::mpsc;
 
 use crate::annotations::failures::FailureReason;
 use crate::causes::{Parents, UnsentRequest};
-#[doc(hidden)]
-pub use crate::compat::in_net_peers::*;
 use crate::net::call::CallError;
 use crate::net::debug_log::log_step;
 use crate::net::{Net, Stream, message_log};

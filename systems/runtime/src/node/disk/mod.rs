@@ -19,11 +19,6 @@ use futures::future::BoxFuture;
 use crate::annotations::storage::Place;
 pub use simulated::{DiskFault, SimulatedDisk};
 
-#[doc(hidden)]
-pub use crate::compat::disk_aliases::*;
-#[doc(hidden)]
-pub use crate::compat::in_node_disk::*;
-
 /// The error returned by a failed disk operation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DiskError {

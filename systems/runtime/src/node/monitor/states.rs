@@ -10,8 +10,6 @@ use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
 };
 use crate::causes::Parents;
-#[doc(hidden)]
-pub use crate::compat::in_node_monitor_states::*;
 use crate::net::debug_log::log_step;
 use crate::net::message_log;
 

@@ -60,7 +60,7 @@ fn the_first_thirty_seeds_restart_each_service_and_partition_each_link() {
 /// Returns the scenarios of the first 100 seeds for a shop that tolerates the families in `under`.
 fn scenarios_under(under: &'static [&'static str]) -> Vec<SeedScenario> {
     let claims = vec![Claim { level: Level::Linearizable, under, weakened: false }].leak();
-    let (system, config) = (System { claims, ..netsplit_systems::shortener::raft::RAFT }, shop_config(json!({})));
+    let (system, config) = (System { claims, ..netsplit_systems::raft::RAFT }, shop_config(json!({})));
     (0..100).map(|seed| SeedScenario::choose_for_workloads(seed, &config, &system, &config.all_nodes(), 1)).collect()
 }
 
@@ -92,7 +92,7 @@ fn a_pause_gets_the_full_load_and_a_maintenance_gets_a_light_load() {
 #[test]
 fn repeated_resets_meet_as_many_requests_at_a_low_rate() {
     let claims = vec![Claim { level: Level::Linearizable, under: &["none", "call"], weakened: false }].leak();
-    let system = System { claims, ..netsplit_systems::shortener::raft::RAFT };
+    let system = System { claims, ..netsplit_systems::raft::RAFT };
     for (rate, requests_per_1000_windows) in [(1, 35_000), (2, 35_000), (DESIGN_RATE, 35_000), (10, 70_000)] {
         let config = ProgramCluster { rate: Some(rate), ..shop_config(json!({})) };
         let mut seeds =

@@ -63,8 +63,6 @@ mod traces;
 pub use netsplit_core::config::node_program::{NodeProgram, address};
 pub use netsplit_core::simulate::ProgramError;
 
-#[doc(hidden)]
-pub use crate::compat::in_simulate_processes::*;
 pub(super) use connection::incoming_source_port;
 pub(crate) use engine::Programs;
 pub(crate) use open_requests::RecoveryWatch;
