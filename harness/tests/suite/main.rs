@@ -18,6 +18,7 @@ mod course;
 mod determinism;
 mod digests;
 mod direct;
+mod documented_paths;
 mod erased_disks;
 mod evidence;
 mod explain;
