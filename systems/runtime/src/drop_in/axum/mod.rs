@@ -33,16 +33,8 @@ pub struct Serve {
 impl Serve {
     /// Outside a simulation, makes the server stop accepting connections and return when `signal` completes. A simulated
     /// node never receives signals and stops only by crashing.
-    #[cfg(any(test, feature = "exact-drop-ins"))]
     pub fn with_graceful_shutdown(self, signal: impl Future<Output = ()> + 'static) -> Serve {
         if is_standalone() { Serve { shutdown: Box::pin(signal), ..self } } else { self }
-    }
-
-    /// Only logs a warning, unless the Cargo feature `exact-drop-ins` is on.
-    #[cfg(not(any(test, feature = "exact-drop-ins")))]
-    pub fn with_graceful_shutdown(self, _signal: impl Future<Output = ()>) -> Serve {
-        tracing::warn!("`with_graceful_shutdown` has no effect in a simulation");
-        self
     }
 
     /// Returns the address of the listener.

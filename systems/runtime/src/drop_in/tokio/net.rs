@@ -97,5 +97,6 @@ pub(super) async fn lookup_addresses(texts: Vec<String>) -> io::Result<Vec<Socke
 
 /// The read and write halves of a TCP connection.
 pub mod tcp {
-    pub use crate::drop_in::tokio::tcp::halves::{OwnedReadHalf, OwnedWriteHalf, ReadHalf, WriteHalf};
+    pub use crate::drop_in::tokio::tcp::halves::{ReadHalf, WriteHalf};
+    pub use crate::drop_in::tokio::tcp::owned_halves::{OwnedReadHalf, OwnedWriteHalf};
 }

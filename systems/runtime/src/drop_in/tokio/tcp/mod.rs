@@ -2,8 +2,7 @@
 
 pub(super) mod halves;
 mod listener;
-#[cfg(any(test, feature = "exact-drop-ins"))]
-mod owned_halves;
+pub(super) mod owned_halves;
 mod readiness;
 mod stream;
 

@@ -1,5 +1,4 @@
-//! The owned halves of a `TcpStream` with the Cargo feature `exact-drop-ins`. Without it, they are the halves of
-//! `tokio::io::split`, on which released programs may rely.
+//! The owned halves of a `TcpStream`.
 
 use std::ops::Deref;
 use std::pin::Pin;

@@ -11,7 +11,8 @@ use std::task::{Context, Poll};
 use ::tokio::io::{Interest, ReadBuf, Ready};
 use bytes::BufMut;
 
-use super::halves::{OwnedReadHalf, OwnedWriteHalf, ReadHalf, WriteHalf};
+use super::halves::{ReadHalf, WriteHalf};
+use super::owned_halves::{OwnedReadHalf, OwnedWriteHalf};
 use super::readiness::PeekableStream;
 use crate::drop_in::current_net;
 use crate::drop_in::tokio::net::{ToSocketAddrs, parse_host_and_port};
@@ -172,7 +173,7 @@ impl TcpStream {
 
     /// Splits the stream into a read half and a write half that separate tasks can own.
     pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
-        super::halves::split(self)
+        super::owned_halves::split(self)
     }
 }
 
@@ -185,9 +186,7 @@ macro_rules! impl_async_read {
         }
     )*};
 }
-impl_async_read!(TcpStream, ReadHalf<'_>);
-#[cfg(any(test, feature = "exact-drop-ins"))]
-impl_async_read!(OwnedReadHalf);
+impl_async_read!(TcpStream, ReadHalf<'_>, OwnedReadHalf);
 
 macro_rules! impl_async_write {
     ($($writer:ty),*) => {$(
@@ -206,6 +205,4 @@ macro_rules! impl_async_write {
         }
     )*};
 }
-impl_async_write!(TcpStream, WriteHalf<'_>);
-#[cfg(any(test, feature = "exact-drop-ins"))]
-impl_async_write!(OwnedWriteHalf);
+impl_async_write!(TcpStream, WriteHalf<'_>, OwnedWriteHalf);
