@@ -1,4 +1,4 @@
-//! The arguments that several commands share. `spellings` prints notes about their older forms.
+//! The arguments that several commands share.
 
 use std::ffi::OsStr;
 use std::ops::Range;
@@ -20,26 +20,23 @@ pub(super) struct SystemArguments {
     /// Systems from `netsplit list`, with optional parameters as in `quorum:r=1:w=3`, or the path to a config file
     #[arg(value_name = "SYSTEM", help_heading = None)]
     names: Vec<String>,
-    /// The same as the positional arguments
-    #[arg(long, alias = "system", hide = true)]
-    systems: Vec<String>,
 }
 
 impl SystemArguments {
     /// Returns the arguments as they were given.
     pub(super) fn lists(&self) -> Vec<String> {
-        [&self.names[..], &self.systems].concat()
+        self.names.clone()
     }
 
     /// Returns the names and the paths.
     pub(super) fn names(&self) -> Vec<String> {
-        split_systems(&self.lists())
+        split_systems(&self.names)
     }
 }
 
 impl From<Vec<String>> for SystemArguments {
     fn from(names: Vec<String>) -> SystemArguments {
-        SystemArguments { names, systems: Vec::new() }
+        SystemArguments { names }
     }
 }
 
@@ -67,39 +64,27 @@ pub(super) fn split_systems(lists: &[String]) -> Vec<String> {
 #[group(skip)]
 pub(super) struct SeedArguments {
     /// Seeds to run, such as `0..50`. The end is exclusive
-    #[arg(long, value_name = "RANGE", value_parser = parse_seeds)]
-    seeds: Option<SeedsValue>,
+    #[arg(long, value_name = "RANGE", value_parser = seeds::parse)]
+    seeds: Option<Range<u64>>,
     /// Run only this seed
     #[arg(long, value_name = "N", value_parser = seeds::parse, conflicts_with = "seeds")]
     seed: Option<Range<u64>>,
 }
 
-#[derive(Clone)]
-enum SeedsValue {
-    Range(Range<u64>),
-    /// A released spelling, which is a seed in some commands and a count in others.
-    Number(u64),
-}
-
-fn parse_seeds(text: &str) -> Result<SeedsValue, String> {
-    let range = seeds::parse(text)?;
-    Ok(if text.contains("..") { SeedsValue::Range(range) } else { SeedsValue::Number(range.start) })
-}
-
 impl SeedArguments {
-    /// Returns the seeds of a command that runs tests. A bare number is one seed, and the default is seed 0.
-    pub(super) fn for_tests(&self) -> Range<u64> {
-        self.range(|seed| seed..seed + 1).unwrap_or(0..1)
+    /// Returns the seeds, if any are given.
+    pub(super) fn given(&self) -> Option<Range<u64>> {
+        self.seeds.clone().or_else(|| self.seed.clone())
     }
 
-    /// Returns the seeds of a command that measures, if any are given. A bare number is a count.
-    pub(super) fn for_measurements(&self) -> Option<Range<u64>> {
-        self.range(|count| 0..count)
+    /// Returns the given seeds, or else seed 0.
+    pub(super) fn or_first(&self) -> Range<u64> {
+        self.given().unwrap_or(0..1)
     }
 
-    /// Fails unless [`SeedArguments::for_measurements`] returns from 1 to `max_count` usable seeds.
+    /// Fails unless there are from 1 to `max_count` seeds that a measurement can use.
     pub(super) fn validate(&self, max_count: u64) -> Result<()> {
-        let Range { start, end } = self.for_measurements().unwrap_or(0..1);
+        let Range { start, end } = self.or_first();
         if !(1..=max_count).contains(&(end - start)) {
             return Err(CliError::usage(format!("--seeds must select from 1 to {max_count} seeds, as in `0..10`")));
         }
@@ -108,19 +93,11 @@ impl SeedArguments {
         }
         Ok(())
     }
-
-    fn range(&self, read_number: fn(u64) -> Range<u64>) -> Option<Range<u64>> {
-        match self.seeds.clone() {
-            Some(SeedsValue::Range(range)) => Some(range),
-            Some(SeedsValue::Number(number)) => Some(read_number(number)),
-            None => self.seed.clone(),
-        }
-    }
 }
 
 impl From<Range<u64>> for SeedArguments {
     fn from(range: Range<u64>) -> SeedArguments {
-        SeedArguments { seeds: Some(SeedsValue::Range(range)), seed: None }
+        SeedArguments { seeds: Some(range), seed: None }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::builder::PossibleValuesParser;
 use netsplit_checker::formats::{Format, Imported};
 use netsplit_checker::history::compact::HistorySize;
 use netsplit_checker::history::lint;
@@ -58,11 +58,6 @@ pub(super) struct Arguments {
     /// Format of the history file [default: detected from the content]
     #[arg(long, value_name = "FORMAT", value_parser = PossibleValuesParser::new(Format::ALL.map(Format::name)))]
     input_format: Option<String>,
-    /// Output format: text, or one JSON document per line
-    // This argument has the same ID as the global `--format` in `output`, and overrides it. For compatibility with
-    // version 0.1.0, it also accepts the name of a history format.
-    #[arg(long, value_parser = format_parser())]
-    format: Option<String>,
     /// Find the strongest consistency model that a register history satisfies
     #[arg(long, conflicts_with = "model")]
     ladder: bool,
@@ -79,20 +74,8 @@ pub(super) struct Arguments {
 
 impl Arguments {
     fn history_format(&self) -> Option<Format> {
-        let legacy_format = self.format.as_deref().filter(|name| !output::FORMATS.contains(name));
-        Some(self.input_format.as_deref().or(legacy_format)?.parse().expect("clap only accepts known format names"))
+        Some(self.input_format.as_deref()?.parse().expect("clap only accepts known format names"))
     }
-}
-
-/// Returns the parser for `--format`. History formats are accepted for compatibility, but hidden from the help.
-fn format_parser() -> PossibleValuesParser {
-    let is_history_only = |name: &&str| !output::FORMATS.contains(name);
-    let hidden_values = Format::ALL
-        .map(Format::name)
-        .into_iter()
-        .filter(is_history_only)
-        .map(|name| PossibleValue::new(name).hide(true));
-    PossibleValuesParser::new(output::FORMATS.into_iter().map(PossibleValue::new).chain(hidden_values))
 }
 
 /// The command-line representation of [`Engine`].

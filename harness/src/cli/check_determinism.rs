@@ -47,7 +47,7 @@ pub(super) struct Arguments {
 /// by a system that has its own source of randomness.
 pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     interrupt::install_handlers("stopping after the current runs finish");
-    let seeds = arguments.seeds.for_tests();
+    let seeds = arguments.seeds.or_first();
     let source = arguments.plan.plan_source(registry)?;
     let first_case = source.generate_case(seeds.start)?;
     if first_case.is_nondeterministic() {

@@ -144,7 +144,7 @@ impl Arguments {
                 nemeses
             },
             situations,
-            seeds: self.seeds.for_measurements().map(|seeds| seeds.end - seeds.start).or(study.seeds).unwrap_or(1),
+            seeds: self.seeds.given().map(|seeds| seeds.end - seeds.start).or(study.seeds).unwrap_or(1),
             duration: self.duration.unwrap_or(default_duration),
             nodes: self.nodes.or(study.nodes),
             latency,
@@ -167,7 +167,7 @@ impl Arguments {
             self.baseline.as_ref().map(|path| path_flag("--baseline", path)),
             self.detailed.then(|| "--detailed".to_owned()),
             (!self.nemeses.is_empty()).then(|| format!("--nemeses {}", shell_quote(&self.nemeses.join(",")))),
-            self.seeds.for_measurements().map(|seeds| format!("--seeds {seeds:?}")),
+            self.seeds.given().map(|seeds| format!("--seeds {seeds:?}")),
             duration.map(|duration| format!("--duration {duration}")),
             self.nodes.map(|nodes| format!("--nodes {nodes}")),
             (self.latency != Latency::default()).then(|| format!("--latency {}", self.latency)),
@@ -233,7 +233,7 @@ impl<'a> Comparison<'a> {
             None => None,
         };
 
-        let first_seed = arguments.seeds.for_measurements().map_or(0, |seeds| seeds.start);
+        let first_seed = arguments.seeds.given().map_or(0, |seeds| seeds.start);
         let experiments = columns.iter().map(|column| column.plan(first_seed, &settings)).collect::<Result<_, _>>()?;
         Ok(Comparison { arguments, study, settings, baseline, experiments })
     }
@@ -289,7 +289,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn has_chosen_seeds(&self) -> bool {
-        self.arguments.seeds.for_measurements().is_some() || self.study.seeds.is_some()
+        self.arguments.seeds.given().is_some() || self.study.seeds.is_some()
     }
 
     /// Tabulates the measurements, and checks them against the baseline.

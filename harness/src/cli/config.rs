@@ -46,21 +46,15 @@ pub(super) struct ModelArgument {
 pub(super) struct PlanArguments {
     /// A system from `netsplit list`, with optional parameters as in `quorum:r=1`, or the path to a config file [default:
     /// the first system in the output of `netsplit list systems`]
-    #[arg(value_name = "SYSTEM|FILE", help_heading = None, conflicts_with_all = ["system", "cluster"])]
+    #[arg(value_name = "SYSTEM|FILE", help_heading = None)]
     target: Option<String>,
-    /// The system to test, as an alternative to the positional argument
-    #[arg(long, alias = "systems", value_name = "NAME", hide = true)]
-    system: Option<String>,
-    /// Test your own server, as described by a config file such as netsplit.toml
-    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with_all = ["system", "redis"], hide = true)]
-    cluster: Option<PathBuf>,
     /// The operations that clients perform. See `netsplit list workloads` [default: one of the system's supported
     /// workloads, depending on the seed]
     #[arg(long, value_name = "NAME")]
     workload: Option<String>,
     /// Random faults, such as `partition+crash` or `none`. See `netsplit list faults` [default: partitions, crashes and
     /// other faults that the system claims to tolerate, depending on the seed]
-    #[arg(long, aliases = ["faults", "nemeses"], value_name = "FAULTS")]
+    #[arg(long, aliases = ["faults", "nemeses"], value_name = "FAULTS", value_parser = parse_faults_of_one_run)]
     nemesis: Option<String>,
     #[command(flatten)]
     model: ModelArgument,
@@ -112,6 +106,14 @@ pub(super) struct PlanArguments {
     core: bool,
 }
 
+/// Refuses a comma, which separates runs in `campaign` and `compare`.
+fn parse_faults_of_one_run(text: &str) -> Result<String, String> {
+    if text.contains(',') {
+        return Err(format!("`+` joins the faults of one run; write `{}`", text.replace(',', "+").escape_debug()));
+    }
+    Ok(text.to_owned())
+}
+
 /// Generates a plan for each seed.
 pub(super) struct PlanSource {
     config: Config,
@@ -141,7 +143,7 @@ impl PlanArguments {
         }
 
         let names_thresholds =
-            self.nemesis.iter().flat_map(|names| names.split([',', '+'])).any(|name| name == THRESHOLDS.name);
+            self.nemesis.iter().flat_map(|names| names.split('+')).any(|name| name == THRESHOLDS.name);
         if names_thresholds && registry.hooks(system).thresholds.is_empty() {
             return Err(CliError::usage(format!(
                 "system `{}` declares no `threshold!`; remove `thresholds`",

@@ -36,9 +36,6 @@ pub(super) struct Arguments {
     /// Systems to describe in detail, including their guarantees and parameters
     #[arg(value_name = "SYSTEM")]
     systems: Vec<String>,
-    /// The same as the category `all`
-    #[arg(long, short, hide = true, conflicts_with = "what")]
-    all: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -57,7 +54,6 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     }
 
     match arguments.what.as_deref().map(|word| Category::from_str(word, false).map_err(|_| word)) {
-        None if arguments.all => print_category(Category::All, registry),
         None => overview::print(registry),
         Some(Ok(category)) if arguments.systems.is_empty() => print_category(category, registry),
         Some(Ok(Category::Systems)) => print_system_details(&arguments.systems, registry)?,

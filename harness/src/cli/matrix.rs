@@ -77,8 +77,8 @@ pub(super) struct Arguments {
     /// Faults to inject: `+` joins the faults of one run, and a comma separates runs [default: all]
     #[arg(long, aliases = ["nemesis", "faults"], value_name = "FAULTS", value_delimiter = ',')]
     nemeses: Vec<String>,
-    /// Add your own server to the comparison. FILE is the server's config file
-    #[arg(long = "config", alias = "cluster", value_name = "FILE", hide = true)]
+    /// The config file among the positional arguments.
+    #[arg(skip)]
     cluster: Option<PathBuf>,
     /// Number of nodes
     #[arg(long, default_value_t = RunSize::default().nodes)]
@@ -151,14 +151,13 @@ impl Arguments {
     }
 
     fn seeds(&self) -> Range<u64> {
-        self.seeds.for_measurements().unwrap_or(if self.quick { 0..6 } else { 0..10 })
+        self.seeds.given().unwrap_or(if self.quick { 0..6 } else { 0..10 })
     }
 
     /// Moves the path of a config file from the list of systems to its own field.
     fn with_config_apart(&self) -> Result<Arguments> {
         let mut names = self.systems.names();
-        let mut paths: Vec<PathBuf> =
-            names.iter().filter_map(|name| config_path(name)).chain(self.cluster.clone()).collect();
+        let mut paths: Vec<PathBuf> = names.iter().filter_map(|name| config_path(name)).collect();
         if paths.len() > 1 {
             return Err(CliError::usage("a matrix takes one config file; `netsplit compare` takes several"));
         }
@@ -221,7 +220,7 @@ impl Arguments {
     /// Returns whether any flag selects what to measure.
     fn has_explicit_scope(&self) -> bool {
         self.quick
-            || self.seeds.for_measurements().is_some()
+            || self.seeds.given().is_some()
             || !(self.systems.names().is_empty() && self.nemeses.is_empty())
             || self.cluster.is_some()
             || self.nodes != RunSize::default().nodes
@@ -253,10 +252,7 @@ impl Arguments {
                 "with `--servers`",
             );
         } else if self.render_only {
-            ignored_flags::warn(
-                &["SYSTEM", "--systems", "--nemeses"],
-                "with `--render-only`, which shows every saved row",
-            );
+            ignored_flags::warn(&["SYSTEM", "--nemeses"], "with `--render-only`, which shows every saved row");
         } else if self.messages {
             ignored_flags::warn(&["--nemeses"], "with `--messages`, which measures without faults");
         }

@@ -2,6 +2,7 @@
 
 mod arguments;
 mod auto_shrink;
+mod bare_seeds;
 mod bench;
 mod bisect;
 mod bytecode_hint;
@@ -51,7 +52,6 @@ mod shell;
 mod short_help;
 mod shrink;
 mod shrink_progress;
-mod spellings;
 mod strongest_model;
 mod summary;
 mod usage;
@@ -303,11 +303,27 @@ fn run_command(registry: &Registry) -> ExitCode {
     };
     arguments.output.apply();
     notice::set_listener(warn);
-    spellings::print_notes(&matches);
     ignored_flags::record(&command, &matches);
     ignored_flags::warn_about_verbosity(matches.subcommand_name().unwrap_or_default());
 
-    let result = match arguments.command {
+    let result = bare_seeds::refuse_in_flag(&matches).and_then(|()| dispatch(arguments.command, registry));
+    match result.and_then(output::check_stdout) {
+        Ok(exit_code) => {
+            ignored_flags::warn_about_missing_json();
+            ExitCode::from(exit_code)
+        }
+        Err(cli_error) if cli_error.exit_code == interrupt::EXIT_INTERRUPTED && interrupt::is_pipe_closed() => {
+            ExitCode::from(interrupt::EXIT_CLOSED_PIPE)
+        }
+        Err(cli_error) => {
+            warn(&cli_error.message);
+            ExitCode::from(cli_error.exit_code)
+        }
+    }
+}
+
+fn dispatch(command: Command, registry: &Registry) -> Result<u8> {
+    match command {
         Command::Compare(arguments) => compare::compare(&arguments, registry),
         Command::Run(arguments) => run::run(&arguments, registry),
         Command::Maelstrom(arguments) => programs::maelstrom(&arguments, registry),
@@ -337,19 +353,6 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Completions(arguments) => shell::completions(&arguments),
         Command::Schema => shell::schema(),
         Command::Man => shell::man(),
-    };
-    match result.and_then(output::check_stdout) {
-        Ok(exit_code) => {
-            ignored_flags::warn_about_missing_json();
-            ExitCode::from(exit_code)
-        }
-        Err(cli_error) if cli_error.exit_code == interrupt::EXIT_INTERRUPTED && interrupt::is_pipe_closed() => {
-            ExitCode::from(interrupt::EXIT_CLOSED_PIPE)
-        }
-        Err(cli_error) => {
-            warn(&cli_error.message);
-            ExitCode::from(cli_error.exit_code)
-        }
     }
 }
 

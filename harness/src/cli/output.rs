@@ -31,7 +31,7 @@ use super::{CliError, Result, interrupt, wrap};
 pub(super) const DEFAULT_COLUMNS: usize = 80;
 
 /// The values of `--format`: human-readable text, or one JSON document per line.
-pub(super) const FORMATS: [&str; 2] = ["human", "json"];
+const FORMATS: [&str; 2] = ["human", "json"];
 
 /// The output options, which every command accepts.
 #[derive(Clone, Debug, clap::Args)]

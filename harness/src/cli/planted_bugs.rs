@@ -53,7 +53,6 @@ const MAX_SEEDS: u64 = 1_000_000;
 #[derive(Clone, clap::Args)]
 #[command(after_help = EXAMPLES)]
 #[command(mut_arg("names", |names| names.help("Buggy variants to run [default: all]")))]
-#[command(mut_arg("systems", |systems| systems.alias("bugs")))]
 #[command(mut_arg("seeds", with_default("0..500; 0..12 with --quick")))]
 pub(super) struct Arguments {
     #[command(flatten)]
@@ -77,12 +76,12 @@ pub(super) struct Arguments {
 
 impl Arguments {
     fn seeds(&self) -> Range<u64> {
-        self.seeds.for_measurements().unwrap_or(if self.quick { 0..12 } else { 0..500 })
+        self.seeds.given().unwrap_or(if self.quick { 0..12 } else { 0..500 })
     }
 
     /// Moves an experiment with selected variants or seeds to its own directory, if it would replace reference results.
     fn sparing_saved_rows(&self, bugs: &[Bug]) -> Arguments {
-        let is_partial = !self.bugs.names().is_empty() || self.seeds.for_measurements().is_some();
+        let is_partial = !self.bugs.names().is_empty() || self.seeds.given().is_some();
         let has_row = |table: Table| table.rows().any(|row| bugs.iter().any(|bug| describe::is_row_for(row, bug)));
         if is_partial && !self.quick && self.out.is_none() && has_row(self.read_saved_table()) {
             return Arguments { out: Some(saved_results::partial_results_dir()), ..self.clone() };

@@ -103,7 +103,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     if arguments.exhaustive {
         source.fix_size();
     }
-    let seeds = arguments.seeds.for_tests();
+    let seeds = arguments.seeds.or_first();
 
     // A configuration error affects every seed, so report it before any run starts.
     let first_case = source.generate_case(seeds.start)?;

@@ -177,8 +177,8 @@ mod tests {
     #[test]
     fn usage_errors_are_one_line_with_a_suggestion() {
         for (args, expected) in [
-            ("run --systm raft", "unknown option `--systm` (did you mean `--system`?); see `netsplit run --help`"),
-            ("run --clustr a", "unknown option `--clustr` (did you mean `--config`?); see `netsplit run --help`"),
+            ("run --worklod set", "unknown option `--worklod` (did you mean `--workload`?); see `netsplit run --help`"),
+            ("run --falts a", "unknown option `--falts` (did you mean `--nemesis`?); see `netsplit run --help`"),
             ("run --verbos", "unknown option `--verbos` (did you mean `--verbose`?); see `netsplit run --help`"),
             ("run --dur=5s", "unknown option `--dur` (did you mean `--duration`?); see `netsplit run --help`"),
             ("run --iterations 5", "unknown option `--iterations`; see `netsplit run --help`"),

@@ -47,9 +47,8 @@ fn load_registry(dir: &TempDir, file: &str) -> Registry {
 /// `expected_exit_code`, and returns the Markdown report.
 #[track_caller]
 fn run_and_read_report(dir: &TempDir, config_name: &str, expected_exit_code: i32) -> String {
-    let flags = format!(
-        "run --cluster {config_name}.toml --time-limit 8s --rate 10 --clients 5 --no-shrink --out runs --schedule"
-    );
+    let flags =
+        format!("run {config_name}.toml --time-limit 8s --rate 10 --clients 5 --no-shrink --out runs --schedule");
     run_expecting_exit(
         expected_exit_code,
         netsplit().args(flags.split(' ')).arg(format!("{EXAMPLES_DIR}/schedules/schism.toml")).current_dir(dir),

@@ -9,7 +9,7 @@ use crate::program::{netsplit, run_expecting_exit};
 /// Runs the buggy variant `redis-stale-cache` and returns its HTML report.
 fn generate_report(out_dir: &Path) -> String {
     let arguments =
-        ["--system=redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
+        ["redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
     run_expecting_exit(1, netsplit().args(["run", "--no-shrink"]).args(arguments).arg("--out").arg(out_dir));
     std::fs::read_to_string(out_dir.join("redis-stale-cache-register-none-3/report.html"))
         .expect("the run has a report")
@@ -123,7 +123,7 @@ fn content_security_policy_blocks_and_logs_an_injected_script() {
 
 /// Writes a small comparison matrix and its index to `out_dir`.
 fn generate_matrix(out_dir: &Path) {
-    let arguments = ["--quick", "--seeds", "1", "--systems", "redis,redis-stale-cache", "--nemeses", "none,partition"];
+    let arguments = ["--quick", "--seeds", "0..1", "redis,redis-stale-cache", "--nemeses", "none,partition"];
     run_expecting_exit(0, netsplit().arg("matrix").args(arguments).arg("--out").arg(out_dir));
 }
 

@@ -34,8 +34,7 @@ fn read_tree(dir: &Path) -> BTreeMap<String, String> {
 
 #[test]
 fn matrix_output_is_identical_for_any_job_count() {
-    let arguments =
-        ["matrix", "--quick", "--seeds", "3", "--systems", "redis,redis-everysec", "--nemeses", "none,power-loss"];
+    let arguments = ["matrix", "--quick", "--seeds", "0..3", "redis,redis-everysec", "--nemeses", "none,power-loss"];
     let run_matrix = |jobs: &str| {
         let out_dir = tempfile::tempdir().unwrap();
         run_netsplit(&[&arguments[..], &["--jobs", jobs]].concat(), out_dir.path(), 0);
@@ -56,12 +55,12 @@ fn matrix_output_is_identical_for_any_job_count() {
 fn quick_planted_bugs_finds_each_bug_without_false_positives() {
     let out_dir = tempfile::tempdir().unwrap();
     let bugs = "redis-stale-cache,redis-everysec,cache-fill-race";
-    let output = run_netsplit(&["zoo", "--quick", "--seeds", "6", "--bugs", bugs], out_dir.path(), 0);
+    let output = run_netsplit(&["zoo", "--quick", "--seeds", "0..6", bugs], out_dir.path(), 0);
     assert!(output.contains("4 tests of 3 bugs: 4 found, 0 missed, 0 with false positives"), "{output}");
     let table = &read_tree(out_dir.path())["zoo.csv"];
     assert_eq!(table.lines().count(), 5, "{table}");
 
-    let check_args = ["zoo", "--check", "--bugs", "redis-stale-cache"];
+    let check_args = ["zoo", "--check", "redis-stale-cache"];
     assert!(run_netsplit(&check_args, out_dir.path(), 0).contains("zoo.csv: up to date"));
     let modified_table = table.replacen("register,none,stale-read", "register,none,lost", 1);
     std::fs::write(out_dir.path().join("zoo.csv"), modified_table).unwrap();
@@ -73,7 +72,7 @@ fn quick_planted_bugs_finds_each_bug_without_false_positives() {
 #[test]
 fn unknown_name_is_a_usage_error() {
     let out_dir = tempfile::tempdir().unwrap();
-    assert!(run_netsplit(&["zoo", "--bugs", "redis"], out_dir.path(), 64).contains("expected one of: redis-everysec"));
-    assert!(run_netsplit(&["matrix", "--systems", "reddis"], out_dir.path(), 64).contains("did you mean `redis`"));
+    assert!(run_netsplit(&["zoo", "redis"], out_dir.path(), 64).contains("expected one of: redis-everysec"));
+    assert!(run_netsplit(&["matrix", "reddis"], out_dir.path(), 64).contains("did you mean `redis`"));
     assert!(run_netsplit(&["matrix", "--nemeses", "crsh"], out_dir.path(), 64).contains("did you mean `crash`"));
 }

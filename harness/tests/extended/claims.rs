@@ -80,7 +80,7 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
     let bugs: Vec<&Bug> = BUGS.iter().filter(|bug| is_selected(bug.system)).collect();
     check_in_parallel(&bugs, |bug| {
         let Bug { system, workload, nemesis, anomalies, .. } = bug;
-        let advice = format!("if the runs changed on purpose, run `netsplit planted-bugs --bugs {system}`");
+        let advice = format!("if the runs changed on purpose, run `netsplit planted-bugs {system}`");
         let seed = known_failing_seed(bug).ok_or_else(|| format!("{system} has no known failing seed; {advice}"))?;
         let results = run_and_check(&generate_case(system, workload, nemesis, seed));
         if results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str())) {
@@ -155,7 +155,8 @@ fn selected_systems() -> Option<String> {
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
 fn repro_command(system: &str, workload: &str, nemesis: &str, seed: &str) -> String {
-    format!("netsplit run --system {system} --workload {workload} --nemesis {nemesis} --time-limit 15s --seed {seed}")
+    let nemesis = nemesis.replace(',', "+");
+    format!("netsplit run {system} --workload {workload} --nemesis {nemesis} --time-limit 15s --seed {seed}")
 }
 
 /// Calls `work` on every item, using one thread per core. Panics with all of the errors if any call fails.

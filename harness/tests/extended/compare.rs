@@ -200,7 +200,7 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
 
 fn assert_tables_with_failures_match_oracle(seed_count: u64) {
     for systems in ["redis-failover quorum-weak quorum-lww", "ping-pong-volatile two-phase-commit raft redis-cache"] {
-        let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds {seed_count}"));
+        let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds 0..{seed_count}"));
         assert!(cells.iter().any(|((system, _), cell)| cell == oracle::failure_label(system)), "{cells:?}");
         assert_matches_oracle(dir.path(), &cells);
     }
@@ -230,7 +230,7 @@ fn assert_only_the_variant_fails(system: &str, flags: &str) -> Cells {
 
 #[test]
 fn a_quorum_that_is_one_node_too_small_is_refuted() {
-    assert_only_the_variant_fails("quorum-off-by-one", "--nemeses flapping --seeds 6");
+    assert_only_the_variant_fails("quorum-off-by-one", "--nemeses flapping --seeds 0..6");
 }
 
 #[test]
@@ -241,19 +241,19 @@ fn a_quorum_with_timestamps_is_not_linearizable_and_loses_writes() {
 
 #[test]
 fn six_seeds_refute_only_the_buggy_quorums() {
-    assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 6");
-    assert_only_the_variant_fails("quorum-lww", "--nemeses skew --seeds 6");
+    assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 0..6");
+    assert_only_the_variant_fails("quorum-lww", "--nemeses skew --seeds 0..6");
 }
 
 #[test]
 fn an_anomaly_that_only_the_search_shows_is_not_counted_as_zero() {
-    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 4");
+    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 0..4");
     assert!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())].starts_with("1 of "));
 }
 
 #[test]
 fn lost_writes_are_counted_and_their_reports_show_a_loss() {
-    let (dir, cells) = compare("redis-everysec redis-failover quorum-sloppy registry --nemeses none --seeds 1");
+    let (dir, cells) = compare("redis-everysec redis-failover quorum-sloppy registry --nemeses none --seeds 0..1");
     let cell = |system: &str, label: &str| &*cells[&(system.into(), label.into())];
     for system in ["redis-everysec", "redis-failover"] {
         assert!(cell(system, "Lost writes").starts_with(|digit| ('1'..='9').contains(&digit)), "{system}");
@@ -276,7 +276,7 @@ fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
 
 #[test]
 fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
-    let (dir, _) = compare("crdt raft-no-fsync tables --nemeses clock-step --seeds 1 --nodes 3");
+    let (dir, _) = compare("crdt raft-no-fsync tables --nemeses clock-step --seeds 0..1 --nodes 3");
     let has_line = |name: &str, start: &str, expected: &str| {
         let report = std::fs::read_to_string(dir.path().join(name).join("report.md")).unwrap();
         assert!(report.lines().any(|line| line.starts_with(start) && line.contains(expected)), "{name}: {report}");
@@ -301,7 +301,7 @@ fn screen_of(arguments: &str) -> Cells {
 
 #[test]
 fn the_table_shows_an_outage_of_one_shard() {
-    let screen = screen_of("redis redis-ring --nemeses none --seeds 1");
+    let screen = screen_of("redis redis-ring --nemeses none --seeds 0..1");
     let row = |label: &str| ["redis", "redis-ring"].map(|system| &*screen[&(system.into(), label.into())]);
     assert_eq!(row("Up in a partition"), ["Redis's side", "reads: Redis's side, writes: some requests"]);
     assert_eq!(row("One host fails"), ["down if Redis fails", "no writes if Redis fails, else partly"]);
@@ -309,13 +309,13 @@ fn the_table_shows_an_outage_of_one_shard() {
 
 #[test]
 fn a_write_that_loses_to_a_failed_write_just_after_a_partition_is_found() {
-    let screen = screen_of("quorum:r=1:w=all --nodes 3 --nemeses none --seeds 1");
+    let screen = screen_of("quorum:r=1:w=all --nodes 3 --nemeses none --seeds 0..1");
     assert!(screen[&("quorum:r=1:w=all".into(), "Lost writes".into())].starts_with("by partition"), "{screen:?}");
 }
 
 #[test]
 fn a_named_fault_hits_the_only_host_that_has_data() {
-    let screen = screen_of("redis --nodes 3 --nemeses amnesia --seeds 1");
+    let screen = screen_of("redis --nodes 3 --nemeses amnesia --seeds 0..1");
     assert!(screen[&("redis".into(), "amnesia".into())].contains("loses writes"), "{screen:?}");
 }
 
@@ -335,7 +335,7 @@ fn other_seeds_move_no_median_by_more_than_five_percent() {
 #[test]
 fn the_detailed_output_adds_the_counts_and_the_commands_to_the_screen() {
     let dir = tempfile::tempdir().unwrap();
-    let arguments = "compare redis-failover --nodes 3 --nemeses none --seeds 1 --detailed --out .".split(' ');
+    let arguments = "compare redis-failover --nodes 3 --nemeses none --seeds 0..1 --detailed --out .".split(' ');
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     assert_eq!(parse_table(&output), read_detailed_table(dir.path()));
     assert!(output.contains("async batches") && output.contains("netsplit explain "), "{output}");
@@ -345,13 +345,13 @@ fn the_detailed_output_adds_the_counts_and_the_commands_to_the_screen() {
 
 #[test]
 fn requests_on_slow_links_are_timed_throughout_the_faults() {
-    let (dir, cells) = compare("redis --latency 100ms --nodes 3 --seeds 1");
+    let (dir, cells) = compare("redis --latency 100ms --nodes 3 --seeds 0..1");
     assert_matches_oracle(dir.path(), &cells);
 }
 
 #[test]
 fn a_cache_that_serves_reads_does_not_hide_a_write_outage() {
-    let (dir, _) = compare("redis-cache --nemeses none --seeds 1");
+    let (dir, _) = compare("redis-cache --nemeses none --seeds 0..1");
     let cell =
         |column: &str| read_csv(dir.path())[&("redis-cache".into(), format!("majority_writes_{column}"))].clone();
     assert_eq!([cell("worst_served"), cell("best_served")], ["0".to_owned(), cell("best_requests")]);
@@ -359,21 +359,21 @@ fn a_cache_that_serves_reads_does_not_hide_a_write_outage() {
 
 #[test]
 fn the_example_of_a_duplicate_alias_has_its_claims() {
-    let (dir, _) = compare("crdt --nodes 2 --nemeses amnesia --seeds 1");
+    let (dir, _) = compare("crdt --nodes 2 --nemeses amnesia --seeds 0..1");
     let report = std::fs::read_to_string(dir.path().join("crdt-double-claim/report.md")).unwrap();
     assert!(report.starts_with("# Double claim"), "{report}");
 }
 
 #[test]
 fn the_example_of_a_stale_read_of_an_alias_is_no_double_claim() {
-    let (dir, _) = compare("redis-failover --nodes 3 --nemeses none --seeds 1");
+    let (dir, _) = compare("redis-failover --nodes 3 --nemeses none --seeds 0..1");
     let report = std::fs::read_to_string(dir.path().join("redis-failover-stale-read/report.md")).unwrap();
     assert!(report.starts_with("# Stale read"), "{report}");
 }
 
 #[test]
 fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() {
-    let (dir, cells) = compare("redis-wait --nemeses none --seeds 2");
+    let (dir, cells) = compare("redis-wait --nemeses none --seeds 0..2");
     let cell = |label: &str| &*cells[&("redis-wait".into(), label.into())];
     assert!(cell("Stale reads, all runs").starts_with(|digit| ('1'..='9').contains(&digit)), "{cells:?}");
     assert_eq!(read_csv(dir.path())[&("redis-wait".into(), "minority_writes_best_served".into())], "0");
@@ -381,7 +381,7 @@ fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() 
 
 #[test]
 fn crashes_occur_at_the_same_times_on_nodes_with_and_without_storage() {
-    let (dir, _) = compare("redis quorum --nemeses crash,mid-write --seeds 1");
+    let (dir, _) = compare("redis quorum --nemeses crash,mid-write --seeds 0..1");
     let runs_dir = dir.path().join("compare-runs");
     let runs = oracle::read_rows(&runs_dir.join("runs.csv"));
     let [redis_times, quorum_times] = ["redis", "quorum"].map(|system| {
@@ -399,7 +399,7 @@ fn crashes_occur_at_the_same_times_on_nodes_with_and_without_storage() {
 
 #[test]
 fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
-    let (dir, _) = compare("redis quorum crdt --latency 100ms --nodes 3 --nemeses none --seeds 1");
+    let (dir, _) = compare("redis quorum crdt --latency 100ms --nodes 3 --nemeses none --seeds 0..1");
     let cells = read_csv(dir.path());
     for (system, column, round_trips) in [
         ("redis", "read_p50_ms", 2.0),
@@ -422,14 +422,15 @@ fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
 
 #[test]
 fn a_read_of_the_crdt_takes_two_hops() {
-    let screen = screen_of("crdt --latency 10ms --nodes 1 --nemeses none --seeds 1");
+    let screen = screen_of("crdt --latency 10ms --nodes 1 --nemeses none --seeds 0..1");
     assert_eq!(screen[&("crdt".into(), "Read (median)".into())], "20 ms");
 }
 
 #[test]
 fn every_printed_command_shows_its_violation() {
     let dir = tempfile::tempdir().unwrap();
-    let arguments = ["compare", "redis-failover,quorum-weak", "ping-pong-volatile", "--seeds", "2", "--format", "json"];
+    let arguments =
+        ["compare", "redis-failover,quorum-weak", "ping-pong-volatile", "--seeds", "0..2", "--format", "json"];
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     let documents: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let documents_of_kind =

@@ -42,7 +42,7 @@ fn send_sigint(child: &Child) {
 fn interrupt_keeps_completed_runs_and_lists_skipped_seeds() {
     let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut child = netsplit()
-        .args(["run", "--seed", "0..100000", "--time-limit", "1s", "--nemesis", "none", "--jobs", "2", "--out"])
+        .args(["run", "--seeds", "0..100000", "--time-limit", "1s", "--nemesis", "none", "--jobs", "2", "--out"])
         .arg(out_dir.path())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -71,7 +71,7 @@ fn interrupt_keeps_completed_runs_and_lists_skipped_seeds() {
 fn interrupted_planted_bugs_keeps_the_rows_of_completed_bugs() {
     let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut child = netsplit()
-        .args(["zoo", "--quick", "--seeds", "2", "--out"])
+        .args(["zoo", "--quick", "--seeds", "0..2", "--out"])
         .arg(out_dir.path())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -102,7 +102,7 @@ fn full_disk_stops_the_batch_without_partial_files() {
     // Simulate a full disk. Files are limited to 8 blocks, and SIGXFSZ is ignored so that a write past the limit
     // returns an error.
     let script =
-        "trap '' XFSZ; ulimit -f 8; exec \"$0\" run --seed 0..1000 --time-limit 5s --nemesis none --out \"$1\"";
+        "trap '' XFSZ; ulimit -f 8; exec \"$0\" run --seeds 0..1000 --time-limit 5s --nemesis none --out \"$1\"";
     let mut shell = Command::new("sh");
     let output = shell.args(["-c", script, NETSPLIT_BINARY]).arg(out_dir.path()).output().expect("there is a shell");
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();

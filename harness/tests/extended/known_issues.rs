@@ -11,7 +11,7 @@ fn run_campaign(dir: &Path, system: &str, expected_exit_code: i32) -> String {
     let arguments =
         ["campaign", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3", "--time-limit", "3s"];
     let mut command = program::netsplit();
-    command.current_dir(dir).args(arguments).args(["--canary-runs", "1", "--systems", system, "--out", "night"]);
+    command.current_dir(dir).args(arguments).args(["--canary-runs", "1", system, "--out", "night"]);
     let output = program::run_expecting_exit(expected_exit_code, &mut command).combined_output();
     output + &std::fs::read_to_string(dir.join("night/summary.md")).expect("every campaign leaves a summary")
 }
@@ -58,7 +58,7 @@ fn a_scenario_with_only_a_known_issue_is_skipped_although_its_system_has_a_new_f
     let dir = tempfile::tempdir().unwrap();
     let entry = "[[finding]]\nsignature = 'redis-everysec/set-full/lost'\nreason = 'known'\nuntil = 2999-12-31";
     std::fs::write(dir.path().join("netsplit-accepted.toml"), entry).unwrap();
-    let arguments = "campaign --systems redis-everysec --workloads set,register --nemeses power-loss --seeds 0..3 \
+    let arguments = "campaign redis-everysec --workloads set,register --nemeses power-loss --seeds 0..3 \
         --duration 4s --nodes 1 --candidates 1 --canary-runs 1 --out night";
     program::run_expecting_exit(1, program::netsplit().current_dir(&dir).args(arguments.split(' ')));
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
 const SMALL_MATRIX_ARGS: [&str; 7] =
-    ["matrix", "--quick", "--seeds=0..1", "--systems=redis-stale-cache,redis", "--nemeses=none", "--jobs=2", "--out"];
+    ["matrix", "--quick", "--seeds=0..1", "redis-stale-cache,redis", "--nemeses=none", "--jobs=2", "--out"];
 
 /// Runs a small matrix into `out_dir`, and returns the exit code and the output.
 fn run_matrix(out_dir: &Path, flags: &[&str]) -> (i32, String) {
@@ -64,7 +64,7 @@ fn check_accepts_generated_files_and_rejects_modified_files() {
     // Earlier releases recorded the scope only in matrix.md.
     std::fs::remove_file(out_dir.join("matrix.json")).unwrap();
     run_expecting_exit(0, netsplit().args(["matrix", "--check", "--out"]).arg(out_dir));
-    let (code, stdout) = run_matrix(out_dir, &["--check", "--systems=quorum"]);
+    let (code, stdout) = run_matrix(out_dir, &["quorum", "--check"]);
     assert!(code == 1 && stdout.contains("quorum under none is missing"), "{stdout}");
 }
 

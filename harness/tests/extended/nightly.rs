@@ -96,7 +96,7 @@ fn campaign_reports_hangs_aborts_and_out_of_memory_runs_and_continues() {
     let work_dir = tempfile::tempdir().unwrap();
     let systems = "planted-hang,planted-abort,planted-hog,planted-panic,redis";
     let limit_args = ["--run-timeout", "6s", "--memory", "300", "--jobs", "2"];
-    let scenario_args = ["--systems", systems, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let scenario_args = [systems, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     let output = run_campaign(work_dir.path(), &[&scenario_args[..], &limit_args].concat(), 70);
     assert_results_match_schema(&work_dir.path().join("c"));
     let outcome = read_outcome(&work_dir.path().join("c"));
@@ -141,7 +141,7 @@ fn a_campaign_with_the_defaults_of_an_earlier_release_resumes() {
 fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
     let (unsharded_dir, sharded_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let scenario_args =
-        ["--systems", "redis-everysec,redis", "--workloads", "set", "--nemeses", "none,power-loss", "--seeds", "3..7"];
+        ["redis-everysec,redis", "--workloads", "set", "--nemeses", "none,power-loss", "--seeds", "3..7"];
     run_campaign(unsharded_dir.path(), &scenario_args, 1);
     for shard in ["1/2", "2/2"] {
         let dir = format!("shard-{}", &shard[..1]);
@@ -194,8 +194,7 @@ fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
 #[test]
 fn resumed_campaign_writes_identical_files() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args =
-        ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3"];
+    let scenario_args = ["redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3"];
     run_campaign(work_dir.path(), &scenario_args, 1);
     let campaign_dir = work_dir.path().join("c");
     let original_files = read_all_files(&campaign_dir);
@@ -208,15 +207,14 @@ fn resumed_campaign_writes_identical_files() {
     let output = run_campaign(work_dir.path(), &[&scenario_args[..], &["--resume"]].concat(), 1);
     assert!(output.contains("runs already completed"), "{output}");
     assert!(read_all_files(&campaign_dir) == original_files, "the resumed campaign wrote different files");
-    let output = run_campaign(work_dir.path(), &["--systems", "raft", "--seeds", "0..3", "--resume"], 64);
+    let output = run_campaign(work_dir.path(), &["raft", "--seeds", "0..3", "--resume"], 64);
     assert!(output.contains("a different campaign"), "{output}");
 }
 
 #[test]
 fn repeating_runs_in_a_second_process_detects_real_clock_use() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args =
-        ["--systems", "planted-real-clock", "--workloads", "register", "--nemeses", "none", "--seeds", "0..60"];
+    let scenario_args = ["planted-real-clock", "--workloads", "register", "--nemeses", "none", "--seeds", "0..60"];
     let output = run_campaign(work_dir.path(), &scenario_args, 70);
     assert!(output.contains("were not deterministic (first: planted-real-clock/register/none"), "{output}");
     let repeat_stats = read_outcome(&work_dir.path().join("c")).again;
@@ -230,8 +228,7 @@ fn repeating_runs_in_a_second_process_detects_real_clock_use() {
 #[test]
 fn writes_ci_annotations_step_summary_and_junit_report() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args =
-        ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let scenario_args = ["redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     let summary = work_dir.path().join("step.md");
     fs::write(&summary, "before\n").unwrap();
     let mut command = netsplit_command(work_dir.path());
@@ -270,8 +267,7 @@ case \"$*\" in *in:body*) cat by-text.json ;; *in:title*) cat by-title.json ;; *
 fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
     use std::os::unix::fs::PermissionsExt;
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args =
-        ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let scenario_args = ["redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     run_campaign(work_dir.path(), &scenario_args, 1);
     let (gh_path, search_path) = (work_dir.path().join("bin/gh"), std::env::var("PATH").unwrap());
     fs::create_dir(work_dir.path().join("bin")).unwrap();
@@ -317,7 +313,7 @@ fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
     let title = "netsplit: redis/linearizable/stale-read under no fault";
     run_campaign(
         work_dir.path(),
-        &["--systems", fixed_system, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"],
+        &[fixed_system, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"],
         0,
     );
     let finding_id = &hex::encode(<sha2::Sha256 as sha2::Digest>::digest(title))[..16];
@@ -362,7 +358,7 @@ fn regression_test_with_a_changed_trace_passes_but_an_unrunnable_test_fails() {
         "unreached.json",
         &capsule.replace(&digest, &"0".repeat(64)).replacen("\"plan\": {", &bug_json, 1),
     );
-    let scenario_args = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let scenario_args = ["redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     let output = run_campaign(work_dir.path(), &scenario_args, 2);
     assert!(
         output.contains("regression test unreached.json is inconclusive") && output.contains("was not sent"),
@@ -401,7 +397,7 @@ fn regression_test_fails_while_the_bug_exists_and_reports_its_commit() {
         git.output().is_ok_and(|git_output| git_output.status.success())
     };
     let has_git = git(&["init"]) && git(&["commit", "--allow-empty", "-m", "a cache"]);
-    let run_args = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2"];
+    let run_args = ["run", "redis-stale-cache", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2"];
     run_netsplit(work_dir.path(), &[&run_args[..], &["--out", "r"]].concat(), 1);
     let regression_path = "netsplit-regressions/stale-cache.json";
     let output = run_netsplit(work_dir.path(), &["replay", "r/latest", "--keep", regression_path], 1);
@@ -411,7 +407,7 @@ fn regression_test_fails_while_the_bug_exists_and_reports_its_commit() {
     assert!(output.contains("verdict  invalid (variation 1 of") && output.contains("stale-read"), "{output}");
     let output = run_netsplit(work_dir.path(), &["replay", regression_path], 1);
     assert!(output.contains("failed   redis-stale-cache/linearizable/stale-read reproduces"), "{output}");
-    let scenario_args = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let scenario_args = ["redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     let output = run_campaign(work_dir.path(), &scenario_args, 1);
     assert!(
         output.contains("redis-stale-cache/linearizable/stale-read reproduces") && output.contains("--shift 0"),
@@ -427,9 +423,9 @@ fn usage_errors_are_reported_before_the_campaign_starts() {
     let work_dir = tempfile::tempdir().unwrap();
     fs::write(work_dir.path().join("wrong.toml"), "sytems = [\"raft\"]\n").unwrap();
     for (arguments, expected_error) in [
-        (&["--systems", "rafd"][..], "did you mean `raft`"),
+        (&["rafd"][..], "did you mean `raft`"),
         (&["--seeds", "5.."], "has no end; add an end, or a time limit such as --budget"),
-        (&["--systems", "quorum", "--nemeses", "amnesia"], "no scenarios to run"),
+        (&["quorum", "--nemeses", "amnesia"], "no scenarios to run"),
         (&["--shard", "9/8"], "numbered from 1"),
         (&["wrong.toml"], "sytems"),
         (&["--regressions", "nowhere"], "is not a directory"),

@@ -86,8 +86,7 @@ impl Project {
         let size_args = "--time-limit 9s --clients 12 --rate 4 --seed 0 --jobs 1 --no-shrink";
         run_expecting_exit(
             1,
-            &mut project
-                .netsplit(&format!("run --cluster netsplit.toml --out runs --schedule faults.toml {size_args}")),
+            &mut project.netsplit(&format!("run netsplit.toml --out runs --schedule faults.toml {size_args}")),
         );
         project
     }
@@ -122,7 +121,7 @@ impl Project {
         let fault_args =
             if self.0.path().join("faults.toml").exists() { "--schedule faults.toml" } else { "--nemesis none" };
         let size_args = "--time-limit 3s --clients 3 --rate 40 --seed 0 --jobs 1 --no-shrink";
-        self.netsplit(&format!("run --cluster netsplit.toml --out runs {size_args} {fault_args} {extra_args}"))
+        self.netsplit(&format!("run netsplit.toml --out runs {size_args} {fault_args} {extra_args}"))
     }
 
     /// Performs a run and asserts that the exit code is `expected_exit_code`.

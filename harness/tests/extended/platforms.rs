@@ -32,9 +32,7 @@ fn a_container_that_forbids_ptrace_is_recognized() {
     let directory = tempfile::tempdir().unwrap();
     let config_path = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
     // Container runtimes deny a system call with either EPERM (1) or ENOSYS (38).
-    for (errno, expected_exit_code, arguments) in
-        [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config_path])]
-    {
+    for (errno, expected_exit_code, arguments) in [("1", 0, &["doctor"][..]), ("38", 70, &["run", config_path])] {
         let mut command = netsplit_without_ptrace(errno);
         command.args(arguments);
         let output = run_expecting_exit(expected_exit_code, command.current_dir(directory.path())).combined_output();

@@ -85,7 +85,7 @@ impl Machine {
         // The recording user has an interpreter that the run does not need, and that the other users lack.
         self.shell("tools", "touch bun");
         let setup = format!("PATH=$PATH:{}", self.path("tools").display());
-        let output = run_to_completion(&mut self.netsplit("origin", &setup, &format!("{RUN} --config {config}")));
+        let output = run_to_completion(&mut self.netsplit("origin", &setup, &format!("{RUN} {config}")));
         assert_eq!(output.code, 0, "{}", output.combined_output());
         self.shell(".", "rm -r tools");
         fs::read_to_string(self.path("origin/results/runs/latest/log.txt")).expect("the run has a log")
@@ -225,7 +225,7 @@ fn a_failure_is_shrunk_and_kept_as_a_regression_test_in_other_checkouts() {
     let machine = pinned_project();
     let run = |dir, arguments: &str| run_expecting_exit(1, &mut machine.netsplit(dir, "", arguments));
     // The server forgets the register when it crashes.
-    run("origin", r#"run --config "$PWD/pinned.toml" --nemesis crash --duration 3s --rate 40 --seed 1..3 --no-shrink"#);
+    run("origin", r#"run "$PWD/pinned.toml" --nemesis crash --duration 3s --rate 40 --seeds 1..3 --no-shrink"#);
     machine.shell(".", "mv origin second");
     run(".", "shrink second/results/runs/latest --run-programs --jobs 1 --budget 5s");
     run("second", "replay --keep netsplit-regressions/bug.json --run-programs");

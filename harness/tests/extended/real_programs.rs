@@ -38,7 +38,7 @@ fn require_server(system: &str) {
 fn run_builtin_server(system: &str, arguments: &str) -> i32 {
     require_server(system);
     let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
-    run_netsplit_in_dir(&format!("run --system {system} --time-limit 8s --no-shrink {arguments}"), out_dir.path()).code
+    run_netsplit_in_dir(&format!("run {system} --time-limit 8s --no-shrink {arguments}"), out_dir.path()).code
 }
 
 #[track_caller]
@@ -48,8 +48,8 @@ fn assert_exit_code(system: &str, arguments: &str, expected_exit_code: i32) {
 
 #[test]
 fn redis_loses_unsynced_writes_on_power_loss() {
-    assert_exit_code("redis-server", "--workload set --nemesis power-loss --seed 0..2", 0);
-    assert_exit_code("redis-server-everysec", "--workload set --nemesis power-loss --seed 0..2", 1);
+    assert_exit_code("redis-server", "--workload set --nemesis power-loss --seeds 0..2", 0);
+    assert_exit_code("redis-server-everysec", "--workload set --nemesis power-loss --seeds 0..2", 1);
 }
 
 /// A schedule that isolates the initial master for long enough to cause a failover.
@@ -60,7 +60,7 @@ fn redis_loses_acknowledged_writes_at_a_failover() {
     let dir = tempfile::tempdir().unwrap();
     let schedule_path = dir.path().join("schedule.toml");
     std::fs::write(&schedule_path, ISOLATE_MASTER_SCHEDULE).unwrap();
-    assert_exit_code("redis-sentinel", &format!("--schedule {} --seed 0..2", schedule_path.display()), 1);
+    assert_exit_code("redis-sentinel", &format!("--schedule {} --seeds 0..2", schedule_path.display()), 1);
     assert_exit_code("redis-cluster", &format!("--schedule {} --seed 0", schedule_path.display()), 1);
 }
 
@@ -98,7 +98,7 @@ fn report_tries_the_fixed_variant_of_a_built_in_server() {
     let out_dir = tempfile::tempdir().unwrap();
     let fault = "[[fault]]\nat = '3800ms'\nfor = '100ms'\npower-loss = 'n1'\ntorn_permille = 0\n";
     std::fs::write(out_dir.path().join("faults.toml"), fault).unwrap();
-    let arguments = "run --system redis-server-everysec --schedule faults.toml --time-limit 1s --rate 20 --no-shrink";
+    let arguments = "run redis-server-everysec --schedule faults.toml --time-limit 1s --rate 20 --no-shrink";
     let result = run_netsplit_in_dir(arguments, out_dir.path());
     let report = std::fs::read_to_string(out_dir.path().join("latest/report.md")).unwrap();
     assert!(
@@ -114,7 +114,7 @@ fn nats_loses_acknowledged_writes_on_power_loss_and_the_capsule_includes_the_cli
     require_server("nats");
     let (out_dir, replay_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     std::fs::write(out_dir.path().join("faults.toml"), POWER_LOSS_SCHEDULE).unwrap();
-    let arguments = "run --system nats --schedule faults.toml --time-limit 4s --date 2026-12-24 --no-shrink";
+    let arguments = "run nats --schedule faults.toml --time-limit 4s --date 2026-12-24 --no-shrink";
     let result = run_netsplit_in_dir(arguments, out_dir.path());
     assert_eq!(result.code, 1);
     let capsule_path = out_dir.path().join("latest/capsule.json");
@@ -130,8 +130,8 @@ fn postgres_standby_serves_stale_reads() {
 
 #[test]
 fn etcd_is_linearizable_and_its_serializable_reads_are_stale() {
-    assert_exit_code("etcd", "--nemesis partition --seed 0..2", 0);
-    assert_exit_code("etcd-serializable", "--nemesis partition --seed 0..2", 1);
+    assert_exit_code("etcd", "--nemesis partition --seeds 0..2", 0);
+    assert_exit_code("etcd-serializable", "--nemesis partition --seeds 0..2", 1);
 }
 
 #[test]
@@ -143,8 +143,7 @@ fn postgres_provides_the_configured_isolation_level() {
 #[test]
 fn program_that_exchanges_json_can_act_as_a_client() {
     let out_dir = tempfile::tempdir().unwrap();
-    let arguments =
-        format!("run --cluster {} --nemesis pause --seed 0..2 --time-limit 5s", example_config_path("memcached"));
+    let arguments = format!("run {} --nemesis pause --seeds 0..2 --time-limit 5s", example_config_path("memcached"));
     let result = run_netsplit_in_dir(&arguments, out_dir.path());
     assert_eq!(result.code, 0);
     assert!(result.combined_output().contains("2 runs: 2 valid"));
@@ -154,8 +153,7 @@ fn program_that_exchanges_json_can_act_as_a_client() {
 fn campaign_finds_and_shrinks_a_bug_in_a_custom_server() {
     let out_dir = tempfile::tempdir().unwrap();
     let size_args = "--seeds 0..1 --time-limit 3s --canary-runs 1 --candidates 2";
-    let arguments =
-        format!("campaign --cluster {} --nemeses partition {size_args}", example_config_path("python-store"));
+    let arguments = format!("campaign {} --nemeses partition {size_args}", example_config_path("python-store"));
     let result = run_netsplit_in_dir(&arguments, out_dir.path());
     assert_eq!(result.code, 1);
     let finding_dir = std::fs::read_dir(out_dir.path().join("findings")).unwrap().next().unwrap().unwrap().path();
@@ -170,8 +168,7 @@ fn real_time_run_injects_faults_and_does_not_offer_replay() {
     let config_path = example_config_path("python-store");
     let schedule_path = dir.path().join("schedule.toml");
     std::fs::write(&schedule_path, "[[fault]]\nat = '3500ms'\nfor = '1s'\nisolate = ['n1']\nkind = 'drop'\n").unwrap();
-    let arguments =
-        format!("run --cluster {config_path} --real-time --time-limit 2s --schedule {}", schedule_path.display());
+    let arguments = format!("run {config_path} --real-time --time-limit 2s --schedule {}", schedule_path.display());
     let result = run_netsplit_in_dir(&arguments, dir.path());
     let output = result.combined_output();
     assert!(

@@ -14,7 +14,7 @@ const APPLICATION: &str = "b9d494f/application";
 #[test]
 fn server_config_finds_its_stale_read() {
     let files = StoredFiles::copy("47a2e1c");
-    let arguments = "run --cluster cluster/netsplit.toml --nemesis partition --duration 5s --no-shrink --format json";
+    let arguments = "run cluster/netsplit.toml --nemesis partition --duration 5s --no-shrink --format json";
     let output = run_expecting_exit(1, &mut files.netsplit(arguments));
     assert!(output.stdout.contains("stale-read"), "{}", output.stdout);
 }

@@ -242,11 +242,11 @@ fn a_baseline_fails_only_if_a_figure_is_worse() {
         let changes = documents.into_iter().filter(|document| document["kind"] == "change");
         changes.map(|change| (change["metric"].to_string(), change["direction"].to_string())).collect::<Vec<_>>()
     };
-    assert_eq!(changes("--seeds 1", 0), []);
-    assert_eq!(changes("--seeds 2 --baseline out", 0), []);
+    assert_eq!(changes("--seeds 0..1", 0), []);
+    assert_eq!(changes("--seeds 0..2 --baseline out", 0), []);
     let change = |direction: &str| ("\"read_p50\"".to_owned(), format!("{direction:?}"));
-    assert!(changes("--seeds 1 --baseline out --latency 30ms", 1).contains(&change("worse")));
-    assert!(changes("--seeds 1 --baseline out", 0).contains(&change("better")));
+    assert!(changes("--seeds 0..1 --baseline out --latency 30ms", 1).contains(&change("worse")));
+    assert!(changes("--seeds 0..1 --baseline out", 0).contains(&change("better")));
 }
 
 #[test]
@@ -265,5 +265,5 @@ fn the_guarantee_that_follows_from_parameters_holds_under_the_faults_that_it_cov
     ];
     let dir = tempfile::tempdir().unwrap();
     let flags = "--workloads retarget --nemeses swarm --seeds 0..4 --duration 8s --canary-runs 1 --out out".split(' ');
-    run_expecting_exit(0, netsplit().args(["campaign", "--systems", &systems.join(",")]).args(flags).current_dir(&dir));
+    run_expecting_exit(0, netsplit().args(["campaign", &systems.join(",")]).args(flags).current_dir(&dir));
 }

@@ -55,11 +55,11 @@ fn read_outcome(campaign_dir: &Path) -> Outcome {
 #[test]
 fn second_campaign_with_the_same_first_seed_archives_earlier_findings() {
     let work_dir = tempfile::tempdir().unwrap();
-    run_campaign(work_dir.path(), &["--systems", "redis-stale-cache", "--nemeses", "none", "--seeds", "0..2"], 1);
+    run_campaign(work_dir.path(), &["redis-stale-cache", "--nemeses", "none", "--seeds", "0..2"], 1);
     let campaign_dir = work_dir.path().join("results/campaigns/campaign-0");
     let finding_dir = read_outcome(&campaign_dir).findings[0].folder.clone().expect("the finding was shrunk");
     let capsule = read_text(&campaign_dir.join(&finding_dir).join("capsule.json"));
-    run_campaign(work_dir.path(), &["--systems", "redis", "--nemeses", "none", "--seeds", "0..1"], 0);
+    run_campaign(work_dir.path(), &["redis", "--nemeses", "none", "--seeds", "0..1"], 0);
     assert!(read_outcome(&campaign_dir).findings.is_empty(), "the directory holds the latest campaign");
     let archived_dirs: Vec<_> =
         fs::read_dir(campaign_dir.join("earlier")).unwrap().map(|entry| entry.unwrap().path()).collect();
@@ -75,7 +75,7 @@ fn campaign_locks_its_directory_and_writes_partial_results_when_canceled() {
     use std::process::Stdio;
 
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args = ["--systems", "redis-stale-cache", "--nemeses", "none", "--seeds", "0..100000", "--out", "c"];
+    let scenario_args = ["redis-stale-cache", "--nemeses", "none", "--seeds", "0..100000", "--out", "c"];
     let mut first_campaign = campaign_command(work_dir.path(), &scenario_args)
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -115,7 +115,7 @@ fn campaign_locks_its_directory_and_writes_partial_results_when_canceled() {
 #[test]
 fn resume_flag_starts_a_new_campaign_or_continues_an_interrupted_campaign() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args = ["--systems", "redis", "--nemeses", "none", "--seeds", "0..2", "--out", "c", "--resume"];
+    let scenario_args = ["redis", "--nemeses", "none", "--seeds", "0..2", "--out", "c", "--resume"];
     run_campaign(work_dir.path(), &scenario_args, 0);
     // Simulate a campaign that was killed before it wrote these files.
     for name in ["results.json", "runs.jsonl"] {
@@ -128,7 +128,7 @@ fn resume_flag_starts_a_new_campaign_or_continues_an_interrupted_campaign() {
 #[test]
 fn damaged_shard_does_not_affect_the_runs_of_other_shards() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args = ["--systems", "redis-stale-cache", "--nemeses", "none", "--seeds", "0..6"];
+    let scenario_args = ["redis-stale-cache", "--nemeses", "none", "--seeds", "0..6"];
     for shard in ["1", "2", "3"] {
         run_campaign(
             work_dir.path(),
@@ -171,7 +171,7 @@ fn campaign_skips_regression_tests_for_other_systems() {
     fs::create_dir(&regressions_dir).unwrap();
     fs::write(regressions_dir.join("theirs.json"), capsule.replace("\"system\": \"redis\"", "\"system\": \"orders\""))
         .unwrap();
-    let scenario_args = ["--systems", "redis", "--nemeses", "none", "--seeds", "0..1", "--out", "c"];
+    let scenario_args = ["redis", "--nemeses", "none", "--seeds", "0..1", "--out", "c"];
     let output = run_campaign(work_dir.path(), &scenario_args, 0);
     assert!(
         output
@@ -189,7 +189,7 @@ fn campaign_skips_regression_tests_for_other_systems() {
 #[test]
 fn time_budget_stops_runs_in_progress() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args = ["--systems", "redis-stale-cache,planted-hang", "--nemeses", "none", "--run-timeout", "1day"];
+    let scenario_args = ["redis-stale-cache,planted-hang", "--nemeses", "none", "--run-timeout", "1day"];
     let output = run_campaign(
         work_dir.path(),
         &[&scenario_args[..], &["--seeds", "0..", "--budget", "10s", "--out", "c"]].concat(),
@@ -203,7 +203,7 @@ fn time_budget_stops_runs_in_progress() {
 #[test]
 fn earlier_finding_still_fails_the_campaign_when_no_new_run_hits_it() {
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args = ["--systems", "redis-stale-cache", "--nemeses", "none"];
+    let scenario_args = ["redis-stale-cache", "--nemeses", "none"];
     let output = run_campaign(work_dir.path(), &[&scenario_args[..], &["--seeds", "0..2"]].concat(), 1);
     assert!(!output.contains("\nnew "), "no earlier campaign exists: {output}");
     // A different seed range writes to a sibling directory.
@@ -231,7 +231,7 @@ fn earlier_finding_still_fails_the_campaign_when_no_new_run_hits_it() {
 }
 
 /// The arguments of a night that finds a stale read with every seed.
-const FAILING_NIGHT: [&str; 6] = ["--systems", "redis-stale-cache", "--nemeses", "none", "--out", "c"];
+const FAILING_NIGHT: [&str; 5] = ["redis-stale-cache", "--nemeses", "none", "--out", "c"];
 
 /// Runs a night whose own runs are too short to find the stale read, and returns its summary.
 fn run_quiet_night(work_dir: &Path, expected_exit_code: i32) -> String {
@@ -318,7 +318,7 @@ fn a_truncated_night_is_a_baseline_that_may_have_lost_findings() {
         fs::write(work_dir.path().join("c").join(name), "").unwrap();
     }
 
-    let arguments = ["--systems", "redis", "--nemeses", "none", "--seeds", "0..1", "--since", "c", "--out", "next"];
+    let arguments = ["redis", "--nemeses", "none", "--seeds", "0..1", "--since", "c", "--out", "next"];
     assert!(run_campaign(work_dir.path(), &arguments, 2).contains("may be lost"));
 }
 
@@ -334,7 +334,7 @@ fn a_run_that_cannot_fit_the_memory_limit_is_refused() {
 fn a_merged_summary_names_what_was_not_tested() {
     let work_dir = tempfile::tempdir().unwrap();
     run_campaign(work_dir.path(), &[&FAILING_NIGHT[..], &["--seeds", "0..2"]].concat(), 1);
-    let systems = ["--systems", "redis,ping-pong", "--nemeses", "none"];
+    let systems = ["redis,ping-pong", "--nemeses", "none"];
     run_campaign(work_dir.path(), &[&systems[..], &["--seeds", "0..1", "--budget", "1h", "--out", "s"]].concat(), 0);
     run_expecting_exit(0, program::netsplit().current_dir(work_dir.path()).args(["merge", "s", "--out", "c"]));
 
@@ -378,15 +378,7 @@ fn bisect_finds_the_commit_that_introduced_a_new_finding() {
     git(&["init", "--quiet"]);
     commit_source(service_source, "A store");
     let mut command = program::netsplit();
-    command.current_dir(work_dir.path()).args([
-        "campaign",
-        "--cluster",
-        "netsplit.toml",
-        "--nemeses",
-        "none",
-        "--seeds",
-        "0..1",
-    ]);
+    command.current_dir(work_dir.path()).args(["campaign", "netsplit.toml", "--nemeses", "none", "--seeds", "0..1"]);
     command.args(["--time-limit", "2s", "--clients", "3", "--rate", "10", "--canary-runs", "1", "--candidates", "1"]);
     let first_result = program::run_to_completion(&mut command);
     assert_eq!(first_result.code, 0, "{}", first_result.combined_output());
@@ -426,7 +418,7 @@ esac
 fn since_flag_accepts_a_github_artifact_url() {
     use std::os::unix::fs::PermissionsExt;
     let work_dir = tempfile::tempdir().unwrap();
-    let scenario_args = ["--systems", "redis-stale-cache", "--nemeses", "none", "--seeds", "0..2"];
+    let scenario_args = ["redis-stale-cache", "--nemeses", "none", "--seeds", "0..2"];
     run_campaign(work_dir.path(), &[&scenario_args[..], &["--out", "last"]].concat(), 1);
     let gh_path = work_dir.path().join("gh");
     fs::write(&gh_path, FAKE_GH_SCRIPT).unwrap();

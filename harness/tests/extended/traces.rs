@@ -135,7 +135,7 @@ fn the_capture_shows_dropped_retransmitted_and_injected_packets() {
 #[test]
 fn a_simulated_system_has_a_capture_but_no_system_calls() {
     let project = Project::new("");
-    project.run_and_replay(0, "--system redis --nodes 2 --nemesis none --duration 3s", "--pcap");
+    project.run_and_replay(0, "redis --nodes 2 --nemesis none --duration 3s", "--pcap");
     project.assert_capture_has_no_warnings();
     assert!(project.packets("http.request", &["ip.src_host", "ip.dst_host"]).contains(&"clients n1".to_owned()));
     assert!(project.packets("resp", &["ip.src_host", "ip.dst_host"]).contains(&"n1 redis".to_owned()));

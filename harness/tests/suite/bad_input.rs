@@ -15,10 +15,10 @@ fn run_and_get_stderr(command: &mut Command, expected_exit_code: i32) -> String 
 
 #[test]
 fn unknown_name_suggests_the_closest_match_and_the_list_command() {
-    let stderr = run_and_get_stderr(netsplit().args(["run", "--system", "redsi"]), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "redsi"]), 64);
     assert!(stderr.contains("did you mean `redis`?") && stderr.contains("run `netsplit list systems`"), "{stderr}");
     assert!(!stderr.contains("redis-everysec"), "only the nearest is named: {stderr}");
-    let stderr = run_and_get_stderr(netsplit().args(["run", "--nemesis", "partition,crsh"]), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "--nemesis", "partition+crsh"]), 64);
     assert!(stderr.contains("did you mean `crash`?"), "{stderr}");
 }
 
@@ -32,7 +32,7 @@ fn a_natural_spelling_gets_the_exact_fix() {
         ("compare raft,quorum r=1 w=1", "`quorum:r=1:w=1`"),
         ("run quorum,r=1", "`quorum:r=1`"),
         ("run quorum r=1", "`SYSTEM:r=1`"),
-        ("campaign --systems quorum:r=1,w=1", "`quorum:r=1:w=1`"),
+        ("campaign quorum:r=1,w=1", "`quorum:r=1:w=1`"),
         ("compare study.toml", "compare --study study.toml"),
         ("compare --study pasted.toml", "no-break space"),
         ("run pasted.toml", "no-break space"),
@@ -45,7 +45,7 @@ fn a_natural_spelling_gets_the_exact_fix() {
 
 #[test]
 fn rejects_inapplicable_options_and_invalid_names() {
-    let stderr = run_and_get_stderr(netsplit().args(["run", "--system", "raft", "--redis", "server"]), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "raft", "--redis", "server"]), 64);
     assert!(stderr.contains("`raft` does not use Redis"), "{stderr}");
     for name in ["fn", "netsplit"] {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
@@ -69,7 +69,7 @@ fn rejects_out_of_range_run_parameters() {
     assert!(run_and_get_stderr(netsplit().args(["run", "--nodes", "0"]), 64).contains("number of nodes"));
     assert!(run_and_get_stderr(netsplit().args(["run", "--clients", "99999999"]), 64).contains("number of clients"));
     assert!(run_and_get_stderr(netsplit().args(["run", "--time-limit", "9999days"]), 64).contains("the duration"));
-    assert!(run_and_get_stderr(netsplit().args(["run", "--seed", "5..5"]), 64).contains("is empty"));
+    assert!(run_and_get_stderr(netsplit().args(["run", "--seeds", "5..5"]), 64).contains("is empty"));
 }
 
 #[test]
@@ -152,8 +152,7 @@ fn accepts_a_run_directory_and_rejects_paths_without_a_capsule() {
         command.args(arguments).current_dir(dir.path());
         command
     };
-    let failing_run_args =
-        ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "2s", "--out", "runs"];
+    let failing_run_args = ["run", "redis-stale-cache", "--nemesis", "none", "--time-limit", "2s", "--out", "runs"];
     run_expecting_exit(1, &mut netsplit_in_dir(&failing_run_args));
     let stdout = run_expecting_exit(1, &mut netsplit_in_dir(&["replay", "runs/latest"])).stdout;
     assert!(stdout.contains("identical to the recorded run"), "{stdout}");
@@ -181,7 +180,7 @@ fn accepts_a_run_directory_and_rejects_paths_without_a_capsule() {
 #[test]
 fn usage_errors_are_one_line_with_a_hint() {
     for (arguments, expected_message) in [
-        (&["run", "--systm", "raft"][..], "`--system`?); see `netsplit run --help`"),
+        (&["run", "--worklod", "set"][..], "`--workload`?); see `netsplit run --help`"),
         (&["run", "--seed", "-1"], "`-1` is not a valid seed"),
         (&["replay"], "no runs found in results/runs"),
         (&["list", "systems", "rafft"], "raft"),

@@ -64,15 +64,11 @@ fn history_format_is_detected_or_set_by_a_flag() {
         check_history(dir.path(), history.as_bytes(), &["--model", "register", flag, format])
     };
     let check_with_format = |format: &str| check_with_flag("--format", format);
-    assert_eq!(
-        check_with_flag("--input-format", "edn"),
-        check_with_format("edn"),
-        "`--format` named the history's format in 0.1.0"
-    );
+    assert_eq!((check_with_flag("--input-format", "edn").0, check_with_format("edn").0), (0, 64));
     assert_eq!((check_with_flag("--input-format", "json").0, check_with_flag("--input-format", "human").0), (64, 64));
-    assert!(check_with_format("edn").1.starts_with("valid: register"), "{}", check_with_format("edn").1);
+    assert!(check_with_format("human").1.starts_with("valid: register"), "{}", check_with_format("human").1);
     assert!(check_with_format("json").1.starts_with("{\"kind\":\"verdict\""), "{}", check_with_format("json").1);
-    assert_eq!((check_with_format("edn").0, check_with_format("human").0, check_with_format("json").0), (0, 0, 0));
+    assert_eq!((check_with_format("human").0, check_with_format("json").0), (0, 0));
     assert_eq!(
         (check_with_format("csv").0, check_with_format("xml").0),
         (64, 64),
@@ -135,7 +131,7 @@ fn history_in_a_run_directory_uses_the_original_checkers() {
     let dir = tempfile::tempdir().expect("a temp directory");
     let out_dir = dir.path().join("runs");
     for (system, seed, expected_exit_code) in [("ping-pong", "0", 0), ("redis-stale-cache", "0", 1)] {
-        let run_args = ["run", "--system", system, "--seed", seed, "--time-limit", "10s", "--no-shrink", "--out"];
+        let run_args = ["run", system, "--seed", seed, "--time-limit", "10s", "--no-shrink", "--out"];
         assert_eq!(run_command(netsplit().args(run_args).arg(&out_dir)).0, expected_exit_code, "{system}");
         let (check_code, output) = run_command(netsplit().arg("check").arg(out_dir.join("latest")));
         assert!(
@@ -308,8 +304,9 @@ fn format_without_timestamps_is_not_checked_against_real_time_levels() {
     let dir = tempfile::tempdir().expect("a temp directory");
     let path = dir.path().join("sessions.txt");
     fs::write(&path, "w 0 1\n=====\nr 0 1\n=====\nw 0 2\n=====\nr 0 1\n").expect("the file is written");
-    let run_check =
-        |model: &str| run_command(netsplit().args(["check", "--model", model, "--format", "awdit-test"]).arg(&path));
+    let run_check = |model: &str| {
+        run_command(netsplit().args(["check", "--model", model, "--input-format", "awdit-test"]).arg(&path))
+    };
     let (code, output) = run_check("rw-register");
     assert!(code == 64 && output.contains("has no timestamps"), "{output}");
     let (code, output) = run_check("rw-register/strong-session-serializable");

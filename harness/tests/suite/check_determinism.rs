@@ -4,7 +4,7 @@ use crate::program::{netsplit, run_expecting_exit};
 
 /// Checks a system for determinism, asserts that the exit code is `expected_exit_code`, and returns the output.
 fn check_determinism(system: &str, seeds: &str, expected_exit_code: i32) -> String {
-    let arguments = ["meta", "--system", system, "--time-limit", "5s", "--rate", "20", "--seed", seeds];
+    let arguments = ["meta", system, "--time-limit", "5s", "--rate", "20", "--seed", seeds];
     run_expecting_exit(expected_exit_code, netsplit().args(arguments)).combined_output()
 }
 

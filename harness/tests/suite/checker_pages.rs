@@ -57,7 +57,7 @@ fn the_example_schedules_are_accepted() {
     assert_ne!(examples, []);
     for (schedule, _) in examples {
         fs::write(&path, schedule).expect("the directory is writable");
-        let output = run_to_completion(netsplit().args(["plan", "--system", "raft", "--schedule"]).arg(&path));
+        let output = run_to_completion(netsplit().args(["plan", "raft", "--schedule"]).arg(&path));
         assert_eq!(output.code, 0, "{schedule}{}", output.combined_output());
     }
 }

@@ -10,9 +10,9 @@ fn run_netsplit(exit_code: i32, arguments: &str) -> String {
 }
 
 #[test]
-fn old_and_new_spellings_give_the_same_plan() {
+fn aliases_give_the_same_plan() {
     let plan = run_netsplit(0, "plan raft --duration 5s --faults crash");
-    assert_eq!(plan, run_netsplit(0, "plan --system raft --time-limit 5s --nemesis crash"));
+    assert_eq!(plan, run_netsplit(0, "plan raft --time-limit 5s --nemesis crash"));
     assert!(plan.contains("netsplit run raft --schedule FILE") && plan.contains(" --duration 5s "), "{plan}");
 }
 
@@ -33,19 +33,10 @@ fn the_environment_sets_the_date_unless_a_flag_does() {
 #[test]
 fn a_positional_path_is_a_config_file() {
     let print_plan = |target: &str| run_netsplit(0, &format!("plan {target} --nemesis none --date 2027-03-01"));
-    let expected_plan = print_plan("--cluster examples/python-store/netsplit.toml");
+    let expected_plan = print_plan("examples/python-store/netsplit.toml");
     assert!(expected_plan.contains("netsplit.toml --date 2027-03-01 --schedule FILE"), "{expected_plan}");
-    assert_eq!(print_plan("--config examples/python-store/netsplit.toml"), expected_plan);
-    assert_eq!(print_plan("examples/python-store/netsplit.toml"), expected_plan);
     assert_eq!(print_plan("examples/python-store/").lines().next(), expected_plan.lines().next());
     assert!(run_netsplit(64, "plan missing.toml").starts_with("netsplit: missing.toml"));
-}
-
-#[test]
-fn only_one_system_can_be_selected() {
-    for arguments in ["run raft --system crdt", "run raft --config netsplit.toml"] {
-        assert!(run_netsplit(64, arguments).contains("cannot be used with"), "{arguments}");
-    }
 }
 
 #[test]

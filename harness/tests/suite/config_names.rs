@@ -11,7 +11,7 @@ fn run_netsplit(directory: &Path, exit_code: i32, arguments: &str) -> String {
 
 #[test]
 fn aliases_and_plus_signs_give_the_same_run_directory_and_capsule() {
-    let [canonical_run, aliased_run] = ["partition,crash,skew", "partition+kill+clock-skew"].map(|nemesis| {
+    let [canonical_run, aliased_run] = ["partition+crash+skew", "partition+kill+clock-skew"].map(|nemesis| {
         let directory = tempfile::tempdir().expect("a temporary directory can be created");
         let run = format!("run raft --workload register --nodes 3 --duration 5s --out out --nemesis {nemesis}");
         run_netsplit(directory.path(), 0, &run);
@@ -29,7 +29,7 @@ fn a_misspelled_name_is_reported_with_its_file_and_line() {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
     let known_issue_toml = "[[finding]]\nunder = ['crsh']\nsignature = 'a/b/c'\nreason = 'r'\nuntil = 2027-03-01";
     for (command, file_contents, expected_suggestion) in [
-        ("plan --config", "command = 'a'\ntimeout = '5s'", "request_timeout"),
+        ("plan", "command = 'a'\ntimeout = '5s'", "request_timeout"),
         ("plan --schedule", "[[fault]]\nkil = 'n1'\nat = '1s'\nfor = '1s'", "crash"),
         ("campaign", "name = 'a'\nsedes = '1'", "seeds"),
         ("campaign", "name = 'a'\nnemeses = ['partition+crsh']", "crash"),
@@ -47,9 +47,7 @@ fn a_misspelled_name_is_reported_with_its_file_and_line() {
 #[test]
 fn a_missing_server_prints_its_install_command() {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
-    for (exit_code, arguments) in
-        [(70, "run mongodb"), (70, "campaign --systems mongodb"), (0, "list systems"), (0, "doctor")]
-    {
+    for (exit_code, arguments) in [(70, "run mongodb"), (70, "campaign mongodb"), (0, "list systems"), (0, "doctor")] {
         // With an empty directory as its PATH, netsplit cannot find `mongod`.
         let mut command = netsplit();
         command.args(arguments.split(' ')).current_dir(&directory).env("PATH", directory.path());

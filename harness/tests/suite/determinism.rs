@@ -53,8 +53,8 @@ fn different_seeds_produce_different_digests() {
 fn separate_processes_with_different_job_counts_write_identical_files() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let run_with_jobs = |jobs: &str, out_dir: &Path| {
-        let base_args = ["run", "--workload", "register", "--nemesis", "partition,crash"];
-        let arguments = [&base_args[..], &["--seed", "0..4", "--time-limit", "5s", "--jobs", jobs, "--out"]].concat();
+        let base_args = ["run", "--workload", "register", "--nemesis", "partition+crash"];
+        let arguments = [&base_args[..], &["--seeds", "0..4", "--time-limit", "5s", "--jobs", jobs, "--out"]].concat();
         run_expecting_exit(0, netsplit().args(arguments).arg(out_dir));
     };
     let (serial_dir, parallel_dir) = (dir.path().join("one"), dir.path().join("two"));
@@ -73,7 +73,7 @@ fn separate_processes_with_different_job_counts_write_identical_files() {
 #[test]
 fn a_stale_cache_is_caught_with_evidence_and_its_capsule_replays() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let arguments = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "3s", "--out"];
+    let arguments = ["run", "redis-stale-cache", "--nemesis", "none", "--time-limit", "3s", "--out"];
     let stdout = run_expecting_exit(1, netsplit().args(arguments).arg(dir.path())).stdout;
     assert!(stdout.contains("stale-read") && stdout.contains("replay  netsplit replay"), "{stdout}");
     let capsule_path = resolve_latest(&dir.path().join("latest/capsule.json"));

@@ -7,7 +7,7 @@ use crate::program::{netsplit, run_expecting_exit};
 /// Performs a short run of the buggy variant `redis-stale-cache`, and returns the run directory.
 fn create_failing_run(out_dir: &Path) -> PathBuf {
     let arguments =
-        ["--system=redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
+        ["redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
     run_expecting_exit(1, netsplit().args(["run", "--no-shrink"]).args(arguments).arg("--out").arg(out_dir));
     out_dir.join("redis-stale-cache-register-none-3")
 }

@@ -58,15 +58,44 @@ fn a_measurement_starts_at_the_first_seed_of_its_range() {
 }
 
 #[test]
-fn a_misleading_spelling_keeps_its_meaning_and_prints_one_note() {
+fn every_command_refuses_a_bare_number_of_seeds_and_shows_both_forms() {
     let dir = TempDir::new().unwrap();
-    let output = run_in(&dir, 0, &format!("run redis {TINY} --nemesis none --seeds 3"));
-    assert!(output.stdout.contains("· seed 3 ·"), "{}", output.stdout);
-    assert!(output.stderr.lines().count() == 1 && output.stderr.contains("`--seeds 0..3`"), "{}", output.stderr);
+    let maelstrom = "maelstrom test -w echo --bin missing";
+    for command in
+        ["run", "campaign", "check-determinism", "compare", "matrix", "planted-bugs", "grade a.toml", maelstrom]
+    {
+        let error = run_in(&dir, 64, &format!("{command} --seeds 5")).stderr;
+        for form in ["--seed 5", "--seeds 0..5"] {
+            assert!(error.contains(&format!("`{form}`")), "{command}: {error}");
+            run_in(&dir, 0, &format!("{command} {form} --help"));
+        }
+    }
+    assert!(run_in(&dir, 64, "run --seeds 0").stderr.contains("`--seeds 0..1`"));
+}
 
-    let output = run_in(&dir, 0, "plan raft --nemesis partition,crash");
-    assert!(output.stderr.lines().count() == 1 && output.stderr.contains("`partition+crash`"), "{}", output.stderr);
-    assert_eq!(output.stdout, run_in(&dir, 0, "plan raft --nemesis partition+crash").stdout);
+#[test]
+fn a_bare_number_in_a_campaign_file_is_one_seed() {
+    let dir = TempDir::new().unwrap();
+    fs::write(dir.path().join("c.toml"), "systems = ['redis']\nseeds = '3'").unwrap();
+    run_in(&dir, 0, &format!("campaign c.toml {TINY} --nemesis none --canary-runs 1 -o o"));
+    assert_eq!(read_column(&dir.path().join("o/runs.csv"), "seed"), ["3"]);
+}
+
+#[test]
+fn a_comma_does_not_join_the_faults_of_one_run() {
+    let error = run_in(&TempDir::new().unwrap(), 64, "plan raft --nemesis partition,crash").stderr;
+    assert!(error.contains("`partition+crash`"), "{error}");
+}
+
+#[test]
+fn no_flag_selects_a_system_or_a_config_file() {
+    let dir = TempDir::new().unwrap();
+    for command in ["run", "plan", "check-determinism", "campaign", "compare", "matrix", "planted-bugs"] {
+        for flag in ["--system", "--systems", "--bugs", "--config", "--cluster"] {
+            let error = run_in(&dir, 64, &format!("{command} {flag} raft")).stderr;
+            assert!(error.contains(&format!("unknown option `{flag}`")), "{command}: {error}");
+        }
+    }
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 /// Returns the JSON text of a valid capsule.
 fn valid_capsule() -> String {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let base_args = ["run", "--workload", "claim", "--nemesis", "partition,crash"];
+    let base_args = ["run", "--workload", "claim", "--nemesis", "partition+crash"];
     let arguments = ["--time-limit", "2s", "--seed", "2", "--out", "runs"];
     let _output = run_to_completion(netsplit().args(base_args).args(arguments).current_dir(dir.path()));
     fs::read_to_string(resolve_latest(&dir.path().join("runs/latest/capsule.json"))).expect("a capsule was written")

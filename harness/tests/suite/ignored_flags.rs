@@ -29,7 +29,7 @@ const CASES: &[(&str, i32, &[&str])] = &[
     ("compare quorum:nodes=3 raft --nodes 4 --baseline missing", 64, &[]),
     ("compare --study study.toml --latency 5ms..15ms --baseline missing -v", 64, &["--latency", "--verbose"]),
     (
-        "campaign --systems redis:nodes=2 --workloads register --nemeses none --seeds 0 TINY --canary-runs 1 --out c \
+        "campaign redis:nodes=2 --workloads register --nemeses none --seed 0 TINY --canary-runs 1 --out c \
          --nodes 3 --max-issues 2 --ignore-sometimes",
         0,
         &["--ignore-sometimes", "--max-issues", "--nodes"],
@@ -37,10 +37,10 @@ const CASES: &[(&str, i32, &[&str])] = &[
     ("merge c --out m --max-issues 2", 0, &["--max-issues"]),
     ("merge c --out m --max-issues 2 --issues --dry-run", 0, &[]),
     ("campaign --renew --regressions empty --jobs 1 --seeds 0..2 --out x", 0, &["--out", "--seeds"]),
-    ("matrix --render-only --systems raft --nemeses none --out empty", 64, &["--nemeses", "--systems"]),
-    ("matrix --messages --systems raft --nemeses none --out empty", 64, &["--nemeses"]),
-    ("matrix --servers --only missing --seeds 1 --nodes 3 --jobs 1 --out empty", 64, &["--jobs", "--nodes"]),
-    ("matrix --lessons --seeds 1 --out taken", 64, &["--seeds"]),
+    ("matrix --render-only raft --nemeses none --out empty", 64, &["--nemeses", "SYSTEM"]),
+    ("matrix --messages raft --nemeses none --out empty", 64, &["--nemeses"]),
+    ("matrix --servers --only missing --seeds 0..1 --nodes 3 --jobs 1 --out empty", 64, &["--jobs", "--nodes"]),
+    ("matrix --lessons --seeds 0..1 --out taken", 64, &["--seeds"]),
     ("matrix --check --nodes 5 --out saved", 64, &["--nodes"]),
     (
         "maelstrom test --bin missing -w echo --topology line --key-count 2 --max-txn-length 2 --nemesis-interval 1",
@@ -56,7 +56,7 @@ const CASES: &[(&str, i32, &[&str])] = &[
     ("serve raft:nodes=3 --nodes 4 --node n9 --data d --format json", 64, &["--format", "--nodes"]),
     ("list systems raft", 0, &[]),
     ("list systems raft --format json", 0, &["CATEGORY", "SYSTEM"]),
-    ("planted-bugs --check --bugs redis-everysec --out saved --format json", 1, &[]),
+    ("planted-bugs --check redis-everysec --out saved --format json", 1, &[]),
     ("schema --format json", 0, &[]),
     ("-q completions bash", 0, &["--quiet"]),
     ("man --format json", 0, &["--format"]),

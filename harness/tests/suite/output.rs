@@ -21,7 +21,7 @@ fn run_for_stdout(arguments: &[&str], expected_exit_code: i32) -> String {
 fn run_replay_shrink_explain_and_check_report_a_finding_as_json() {
     let dir = tempfile::tempdir().expect("there is a place for files");
     let out_dir = dir.path().to_str().expect("a path in ASCII");
-    let base_args = ["run", "--system", "redis-stale-cache", "--workload", "register", "--nemesis", "none"];
+    let base_args = ["run", "redis-stale-cache", "--workload", "register", "--nemesis", "none"];
     let run = [&base_args[..], &["--time-limit", "2s", "--out", out_dir]].concat();
     let documents = run_json(&run, 1);
     let [run, batch_summary] = &documents[..] else { panic!("{documents:?}") };
@@ -73,7 +73,7 @@ fn list_and_plan_support_json_output() {
 
 #[test]
 fn determinism_check_and_doctor_support_json_output() {
-    let determinism_documents = run_json(&["meta", "--time-limit", "1s", "--seed", "0..2"], 0);
+    let determinism_documents = run_json(&["meta", "--time-limit", "1s", "--seeds", "0..2"], 0);
     assert_eq!(
         (determinism_documents.len(), &determinism_documents[1]["seed"], &determinism_documents[1]["same"]),
         (2, &1.into(), &true.into()),
@@ -91,7 +91,7 @@ fn quiet_prints_only_findings() {
     let dir = tempfile::tempdir().expect("there is a place for files");
     let out_dir = dir.path().to_str().expect("a path in ASCII");
     let run_args = |system| {
-        let base_args = ["run", "--system", system, "--workload", "register", "--nemesis", "none"];
+        let base_args = ["run", system, "--workload", "register", "--nemesis", "none"];
         [&base_args[..], &["--time-limit", "2s", "--quiet", "--out", out_dir]].concat()
     };
     assert_eq!(run_for_stdout(&run_args("redis"), 0), "");

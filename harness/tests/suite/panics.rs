@@ -9,7 +9,7 @@ use crate::program::{netsplit, run_expecting_exit};
 #[test]
 fn node_panic_is_a_finding_and_the_batch_continues() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let arguments = ["run", "--system", "planted-panic", "--nemesis", "none", "--time-limit", "4s", "--seed", "0..3"];
+    let arguments = ["run", "planted-panic", "--nemesis", "none", "--time-limit", "4s", "--seeds", "0..3"];
     let stdout = run_expecting_exit(1, netsplit().args(arguments).arg("--out").arg(dir.path())).stdout;
     assert!(stdout.contains("3 runs: 3 invalid") && stdout.contains("an invariant of n2 is broken"), "{stdout}");
     let read_run_file = |name: &str| {

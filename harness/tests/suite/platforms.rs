@@ -11,8 +11,8 @@ fn commands_that_need_the_engine_name_the_alternatives_once() {
     let directory = tempfile::tempdir().unwrap();
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
     for arguments in [
-        &["run", "--cluster", config, "--seed", "0..3"][..],
-        &["run", "--system", "etcd"],
+        &["run", config, "--seeds", "0..3"][..],
+        &["run", "etcd"],
         &["run", "--redis", "server"],
         &["maelstrom", "test", "-w", "echo", "--bin", "node.py"],
         &["matrix", "--servers"],

@@ -55,7 +55,7 @@ fn capsules_replay_to_their_verdict() {
 #[test]
 fn schedules_run_with_all_their_faults() {
     for files in RELEASES.map(StoredFiles::copy) {
-        let arguments = "run --system redis --schedule schedules/redis.toml --rate 5 --format json";
+        let arguments = "run redis --schedule schedules/redis.toml --rate 5 --format json";
         let output = run_expecting_exit(0, &mut files.netsplit(arguments));
         let run = parse(output.stdout.lines().next().unwrap());
         assert_eq!(run["faults"], files.read("schedules/redis.toml").matches("[[fault]]").count());
@@ -89,8 +89,7 @@ fn interrupted_campaigns_resume_with_their_number_of_canary_runs() {
 #[test]
 fn regression_test_still_fails_a_campaign() {
     let files = StoredFiles::copy("47a2e1c");
-    let campaign =
-        "campaign --systems redis --workloads register --nemeses none --seeds 0..1 --duration 2s --canary-runs 1";
+    let campaign = "campaign redis --workloads register --nemeses none --seeds 0..1 --duration 2s --canary-runs 1";
     run_expecting_exit(0, &mut files.netsplit(campaign));
     run_expecting_exit(1, files.netsplit(campaign).args(["--regressions", "kept"]));
 }

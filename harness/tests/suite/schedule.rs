@@ -20,7 +20,7 @@ fn running_a_printed_plan_as_a_schedule_reproduces_the_run() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let schedule_path = dir.path().join("faults.toml");
     let common_args = ["--workload", "register", "--seed", "3", "--time-limit", "10s"];
-    let nemesis_args = [&["--nemesis", "partition,crash,power-loss,uneven-disks"], &common_args[..]].concat();
+    let nemesis_args = [&["--nemesis", "partition+crash+power-loss+uneven-disks"], &common_args[..]].concat();
     fs::write(&schedule_path, run_for_stdout(&[&["plan"], &nemesis_args[..]].concat()))
         .expect("the directory is writable");
     let plan_json = run_for_stdout(&[&["plan", "--json"], &nemesis_args[..]].concat());

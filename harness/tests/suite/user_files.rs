@@ -9,14 +9,13 @@ use tempfile::TempDir;
 use crate::program::{CommandOutput, netsplit, run_expecting_exit, run_to_completion};
 
 const RUN: &str = "run redis-stale-cache --nemesis none --nodes 2 --duration 1s --rate 40";
-const CAMPAIGN: &str =
-    "campaign --systems redis --workloads set --nemeses none --nodes 1 --seeds 0 --duration 1s --canary-runs 1";
+const CAMPAIGN: &str = "campaign redis --workloads set --nemeses none --nodes 1 --seed 0 --duration 1s --canary-runs 1";
 
 /// Each command that writes, and some of the paths that it needs. A test runs in a directory with a failed run in
 /// `runs`, a campaign in `shard` and an exercise in `lab`.
 const COMMANDS: &[(&str, &[&str])] = &[
     (
-        "run redis --workload set --nemesis none --seed 0..3 --out o",
+        "run redis --workload set --nemesis none --seeds 0..3 --out o",
         &["o/index.html", "o/latest", "o/redis-set-none-2/log.txt", "o/redis-set-none-1-lost-shrunk/report.md"],
     ),
     ("maelstrom test -w echo --bin /bin/cat --out o", &["o/index.html"]),

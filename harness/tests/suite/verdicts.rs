@@ -134,7 +134,7 @@ fn a_model_is_never_replaced_by_another_check() {
         let stderr = run_in(dir.path(), 64, &format!("run {arguments} {SMALL} --out .")).stderr;
         assert!(stderr.contains("cannot test"), "{stderr}");
     }
-    run_in(dir.path(), 64, "campaign --systems crdt --workloads set --model causal --out campaign");
+    run_in(dir.path(), 64, "campaign crdt --workloads set --model causal --out campaign");
 
     let run = json_in(dir.path(), 0, &format!("run redis --model causal --seed 1 --nemesis none {SMALL} --out ."));
     assert_eq!(run["guarantees"], json!(["causal consistency"]));

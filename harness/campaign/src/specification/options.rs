@@ -36,12 +36,12 @@ pub struct CampaignOptions {
     /// or "campaign" if there is no file]
     #[arg(long)]
     pub name: Option<String>,
-    /// Config file that describes your own server, such as netsplit.toml
-    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems")]
+    /// The config file of the user's own server. On the command line, it is a positional argument.
+    #[arg(skip)]
     #[serde(rename = "config", alias = "cluster")]
     pub cluster: Option<PathBuf>,
-    /// Systems to test, separated by commas [default: every example system that has no deliberate bug]
-    #[arg(long, value_delimiter = ',')]
+    /// The systems to test. On the command line, they are positional arguments.
+    #[arg(skip)]
     pub systems: Vec<String>,
     /// Workloads to run, separated by commas [default: the workloads that each system supports]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
@@ -225,12 +225,11 @@ mod tests {
             let file_options = CampaignOptions::parse(&format!("{config_key} = 'a.toml'\n{duration_key} = '3s'"));
             assert_eq!(file_options.as_ref(), Ok(&expected));
             let command = CampaignOptions::augment_args(clap::Command::new("campaign"));
-            let arg_matches = command.try_get_matches_from([
-                "campaign",
-                &format!("--{config_key}=a.toml"),
-                &format!("--{duration_key}=3s"),
-            ]);
-            assert_eq!(CampaignOptions::from_arg_matches(&arg_matches.unwrap()).unwrap(), expected);
+            let arg_matches = command.try_get_matches_from(["campaign", &format!("--{duration_key}=3s")]);
+            assert_eq!(
+                CampaignOptions::from_arg_matches(&arg_matches.unwrap()).unwrap().time_limit,
+                expected.time_limit
+            );
         }
     }
 

@@ -10,7 +10,7 @@ use crate::{ProgramCluster, find_installed_program, plugin};
 /// A built-in server, which can be tested without writing a config file.
 #[derive(Clone, Copy, Debug)]
 pub struct BuiltInServer {
-    /// The name to pass to `--system`. It matches the name in the config file.
+    /// The name to pass to a command, as in `netsplit run etcd`. It matches the name in the config file.
     pub name: &'static str,
     /// A summary of the setup and of the behavior to look for.
     pub about: &'static str,

@@ -81,8 +81,6 @@ If several exit codes apply, netsplit uses the most severe code. From most to le
 /// Arguments of `campaign`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
-#[command(mut_arg("cluster", |config| config.hide(true)))]
-#[command(mut_arg("systems", |systems| systems.alias("system").hide(true)))]
 #[command(mut_arg("workloads", |workloads| workloads.alias("workload")))]
 #[command(mut_arg("nemeses", |nemeses| nemeses.aliases(["nemesis", "faults"])))]
 #[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
@@ -259,7 +257,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
     let (mut file_options, file_model) =
         CampaignOptions::parse_with_model(&text).map_err(|error| CliError::in_file(path, error))?;
     if cli_options.seeds.is_none() {
-        super::spellings::print_campaign_file_note(&text);
+        super::bare_seeds::note_in_campaign_file(&text);
     }
 
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());

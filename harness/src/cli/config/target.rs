@@ -43,14 +43,14 @@ impl PlanArguments {
         }
     }
 
-    /// Returns the config file from `--config` or from the positional argument.
+    /// Returns the config file that the positional argument names.
     fn config_file(&self) -> Option<PathBuf> {
-        self.cluster.clone().or_else(|| config_path(self.target.as_deref()?))
+        config_path(self.target.as_deref()?)
     }
 
-    /// Returns the system name from `--system` or from the positional argument.
+    /// Returns the positional argument, unless it is a path.
     pub(super) fn system_name(&self) -> Option<&str> {
-        self.system.as_deref().or_else(|| self.target.as_deref().filter(|target| config_path(target).is_none()))
+        self.target.as_deref().filter(|target| config_path(target).is_none())
     }
 }
 

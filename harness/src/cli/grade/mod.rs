@@ -169,7 +169,7 @@ fn run_stage(
     // In real time, a run that has to wait for a core makes correct servers time out.
     let default_jobs = if is_real_time { (cpu_count() / 2).clamp(1, MAX_REAL_TIME_JOBS) } else { cpu_count() };
     let jobs = interrupt::jobs(arguments.jobs.count_or(default_jobs));
-    let seeds = arguments.seeds.for_measurements().unwrap_or(0..1);
+    let seeds = arguments.seeds.or_first();
     if is_real_time {
         return Ok(stage.run_seeds_in_real_time(&registry, seeds, &folder, &jobs)?);
     }

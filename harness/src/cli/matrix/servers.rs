@@ -25,7 +25,7 @@ const RUNS_DIR: &str = "runs";
 /// Tests the servers one at a time, and saves each server's row as soon as that server finishes.
 pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let (out_dir, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
-    let seeds = arguments.seeds.for_measurements().unwrap_or(0..DEFAULT_MAX_SEEDS);
+    let seeds = arguments.seeds.given().unwrap_or(0..DEFAULT_MAX_SEEDS);
     if seeds.start > 0 {
         return Err(CliError::usage("`--servers` searches from seed 0; for other seeds, use `netsplit run SERVER`"));
     }

@@ -207,7 +207,7 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
         ..Config::for_first_system(&registry).expect("a Maelstrom cluster always has a workload")
     };
     let source = PlanSource::from_config(config, &registry)?.with_schedule(test_args.schedule.as_deref())?;
-    let seeds = test_args.runs.map_or_else(|| test_args.seeds.for_tests(), |count| 0..count);
+    let seeds = test_args.runs.map_or_else(|| test_args.seeds.or_first(), |count| 0..count);
 
     Batch {
         source,

@@ -84,8 +84,12 @@ fn key_list(block: &str, schema: &Value) -> String {
     bullets(groups.into_iter().map(|(text, paths)| format!("{} {text}", code_list(paths))))
 }
 
+/// Returns one option for each key of a campaign file. The command has positional arguments for `config` and `systems`.
 fn campaign_options() -> Command {
-    ModelArgument::augment_args(CampaignOptions::augment_args(Command::new("campaign")))
+    let command = Command::new("campaign")
+        .arg(Arg::new("config").long("config").alias("cluster"))
+        .arg(Arg::new("systems").long("systems").action(ArgAction::Append));
+    ModelArgument::augment_args(CampaignOptions::augment_args(command))
 }
 
 /// Returns the type that an option has in a campaign file, and a value of that type.

@@ -129,7 +129,7 @@ fn a_server_with_the_api_is_compared_like_an_example_system() {
 #[test]
 fn a_ping_counter_with_the_api_is_the_same_service_as_the_example() {
     let dir = create_project(PING_PONG.0, PING_PONG.1);
-    let arguments = "compare ./netsplit.toml ping-pong --nemeses none --duration 2s --seeds 1 --detailed".split(' ');
+    let arguments = "compare ./netsplit.toml ping-pong --nemeses none --duration 2s --seeds 0..1 --detailed".split(' ');
     let output = run_to_completion(netsplit().args(arguments).current_dir(dir.path().join("project"))).stdout;
     assert!(output.contains("is a real program") && !output.contains("different service"), "{output}");
 }

@@ -15,7 +15,7 @@ fn project(config: &str) -> Project {
 /// Performs a run with a light load, and checks its exit code.
 #[track_caller]
 fn run(project: &Project, expected_exit_code: i32, arguments: &str) -> RunOutput {
-    let mut command = project.netsplit(&format!("run --config netsplit.toml --out runs --seed 0 --jobs 1 {arguments}"));
+    let mut command = project.netsplit(&format!("run netsplit.toml --out runs --seed 0 --jobs 1 {arguments}"));
     let output = run_expecting_exit(expected_exit_code, &mut command).combined_output();
     let events = project.read("runs/latest/history.jsonl").lines().map(serde_json::from_str).collect::<Result<_, _>>();
     RunOutput { output, events: events.expect("a history is JSON") }

@@ -81,7 +81,7 @@ fn a_caller_crashes_at_its_call_and_restarts_after_the_fault() {
 fn consecutive_seeds_try_different_failures_of_the_observed_calls() {
     let project = relay_project("plain", "");
     let plan = |seed: u32| {
-        let arguments = format!("plan --config netsplit.toml --nemesis calls --duration 5s --seed {seed}");
+        let arguments = format!("plan netsplit.toml --nemesis calls --duration 5s --seed {seed}");
         run_expecting_exit(0, &mut project.netsplit(&arguments)).stdout
     };
     assert_in_order(&plan(0), &["on = \"response\"", "request = \"PUT /*\"", "back1"]);

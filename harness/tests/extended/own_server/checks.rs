@@ -116,9 +116,9 @@ fn a_missed_sometimes_check_makes_only_a_batch_inconclusive() {
     let is_only_miss =
         |output: &str| output.contains("\"oversold\" must be true") && !output.contains("\"sold\" must be true");
     assert!(is_only_miss(&run(&project, 0, "--nemesis none")));
-    assert!(is_only_miss(&run(&project, 2, "--nemesis none --seed 0..2")));
+    assert!(is_only_miss(&run(&project, 2, "--nemesis none --seeds 0..2")));
     let arguments = "--nemeses none --seeds 0..1 --duration 2s --clients 2 --rate 6 --canary-runs 1 --out campaign";
-    let output = run_expecting_exit(2, &mut project.netsplit(&format!("campaign --config netsplit.toml {arguments}")));
+    let output = run_expecting_exit(2, &mut project.netsplit(&format!("campaign netsplit.toml {arguments}")));
     assert!(is_only_miss(&output.combined_output()));
     assert!(project.read("campaign/junit.xml").contains("sometimes: oversold"));
 }

@@ -206,7 +206,7 @@ fn postgres_can_be_queried_at_the_violation_from_a_campaign_directory() {
         command
     };
     let size_flags = "--seeds 0..1 --duration 3s --rate 5 --clients 1 --canary-runs 1 --candidates 1 --jobs 1";
-    let arguments = format!("campaign --config netsplit.toml --nemeses none --out nightly {size_flags}");
+    let arguments = format!("campaign netsplit.toml --nemeses none --out nightly {size_flags}");
     assert_contains(&run_expecting_exit(1, &mut netsplit(&arguments)).stdout, "--until violation --exec");
     // Without `CAMPAIGN`, a shell makes the paths relative to the current directory.
     let summary = project.read("nightly/summary.md").replace("\"${CAMPAIGN:-.}\"/", "");

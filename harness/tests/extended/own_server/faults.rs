@@ -46,7 +46,7 @@ fn a_fault_waits_for_a_message_between_programs() {
 
 #[test]
 fn fault_free_run_discovers_the_servers_timeouts() {
-    let plan = run_expecting_exit(0, &mut heartbeat_project().netsplit("plan --cluster netsplit.toml --json")).stdout;
+    let plan = run_expecting_exit(0, &mut heartbeat_project().netsplit("plan netsplit.toml --json")).stdout;
     let plan: serde_json::Value = serde_json::from_str(&plan).expect("it is JSON");
     assert_eq!(plan["cluster"]["timeouts"], serde_json::json!(["1s 200ms", "2s 500ms", "3s"]));
 }
@@ -67,11 +67,8 @@ fn startup_failure_skips_the_remaining_seeds_only_on_the_first_seed() {
         .with_file("store.py", &format!("{fail_on_seed_1_code}{}", include_str!("store.py")));
     let run_seeds = |seeds: &str| {
         let size_args = "--nemesis none --time-limit 1s --clients 2 --rate 40 --jobs 1";
-        run_expecting_exit(
-            70,
-            &mut project.netsplit(&format!("run --cluster netsplit.toml {size_args} --seed {seeds}")),
-        )
-        .combined_output()
+        run_expecting_exit(70, &mut project.netsplit(&format!("run netsplit.toml {size_args} --seed {seeds}")))
+            .combined_output()
     };
     assert!(run_seeds("0..10").contains("10 runs: 9 valid, 1 could not run"), "more than can be in flight");
     assert!(run_seeds("1..20").contains(" skipped"), "requests in flight may complete");

@@ -76,7 +76,7 @@ fn an_action_that_never_succeeded_is_reported_before_its_rule() {
 #[test]
 fn a_campaign_reports_the_guesses_of_its_runs() {
     let project = project("actions.edit = { post = '/form', form.titel = 'a' }");
-    let campaign = "campaign --config netsplit.toml --nemeses none --seeds 0 --duration 2s --canary-runs 1 --out c";
+    let campaign = "campaign netsplit.toml --nemeses none --seed 0 --duration 2s --canary-runs 1 --out c";
     project.netsplit(campaign).output().unwrap();
     for file in ["c/summary.md", "c/index.html", "c/results.json"] {
         assert!(project.read(file).contains("refused = 200"), "{file}");

@@ -35,7 +35,7 @@ const ADD_COPY: &str = "sed -i 's/COPIES = 1/COPIES = 2/' links.py";
 const TRUNCATE: &str = "sed -i 's/MODE: ab/MODE: wb/' compose.yaml";
 const APPEND: &str = "sed -i 's/MODE: wb/MODE: ab/' compose.yaml";
 const RECORD: &str = "netsplit run netsplit.toml --schedule faults.toml --duration 3s --no-shrink";
-const CALM: &str = "netsplit campaign --config netsplit.toml --nemeses none --duration 1s --seeds 0..2";
+const CALM: &str = "netsplit campaign netsplit.toml --nemeses none --duration 1s --seeds 0..2";
 
 fn repository() -> Project {
     let project = Project::new(CONFIG)
@@ -227,7 +227,7 @@ fn a_known_server_error_or_crash_does_not_hide_that_of_another_action_or_service
         let entry = format!("[[finding]]\nreason = 'x'\nuntil = 2999-01-01\nsignature = 'web/{rest}");
         project.with_file("netsplit-accepted.toml", &entry)
     };
-    let campaign = "rm -rf results; netsplit campaign --config netsplit.toml --nemeses none --duration 3s --seeds 0..1 \
+    let campaign = "rm -rf results; netsplit campaign netsplit.toml --nemeses none --duration 3s --seeds 0..1 \
                     --candidates 1";
     let actions = "actions.a.put = '/'\nactions.b.put = '/'\n";
     let mut project = repository().with_file("netsplit.toml", &format!("{CONFIG}{actions}"));

@@ -138,8 +138,7 @@ fn a_clock_step_extends_only_the_default_time_limit_of_a_rule() {
 fn a_campaign_takes_a_config_file_as_its_argument() {
     let project = project(LOGIN_CONFIG);
     let flags = "--nemeses none --seed 0 --duration 1s --canary-runs 1 --candidates 0 --out c";
-    let first =
-        crate::program::run_to_completion(&mut project.netsplit(&format!("campaign --config netsplit.toml {flags}")));
+    let first = crate::program::run_to_completion(&mut project.netsplit(&format!("campaign netsplit.toml {flags}")));
 
     // Only the same campaign can be resumed.
     let output = output_of(&project, first.code, &format!("campaign netsplit.toml {flags} --resume"));
