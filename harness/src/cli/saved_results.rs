@@ -79,21 +79,17 @@ struct SavedRun<Plan = serde_json::Value> {
     plan: Plan,
 }
 
-pub(super) fn is_failure(verdict: Overall) -> bool {
-    FAILURES.contains(&verdict)
-}
-
 /// Copies a failing run in `dir` to a new name, unless `new_files` also have a failure or repeat its plan.
 pub(super) fn keep_failing_run(dir: &Path, new_files: &OutputFiles) -> io::Result<()> {
     // The plan of a long run is large, so it is parsed only after a failure.
     let path = dir.join("capsule.json");
-    if !untrusted::read_json::<SavedRun<IgnoredAny>>(&path).is_ok_and(|run| is_failure(run.verdict)) {
+    if !untrusted::read_json::<SavedRun<IgnoredAny>>(&path).is_ok_and(|run| run.verdict.is_failure()) {
         return Ok(());
     }
 
     if let Some((_, capsule)) = new_files.iter().find(|(name, _)| *name == "capsule.json") {
         let new_run: SavedRun = serde_json::from_slice(capsule)?;
-        if is_failure(new_run.verdict) || new_run.plan == untrusted::read_json::<SavedRun>(&path)?.plan {
+        if new_run.verdict.is_failure() || new_run.plan == untrusted::read_json::<SavedRun>(&path)?.plan {
             return Ok(());
         }
     }

@@ -12,9 +12,7 @@ use netsplit_core::{capsule, real_duration};
 use super::arguments::{JobsArgument, OpenArgument};
 use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
 use super::output::{self, print_info, print_verbatim};
-use super::replay::{
-    ProgramConsent, describe_revision, matches_capsule, require_replayable, rerun, verify_replay,
-};
+use super::replay::{ProgramConsent, describe_revision, matches_capsule, require_replayable, rerun, verify_replay};
 use super::shrink_progress::with_progress;
 use super::summary::print_summary;
 use super::{CliError, Result, interrupt, run_path};

@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
-use netsplit::plan::case::Case;
-use netsplit::plan::{Config, MANUAL_NEMESIS, Plan, schedule};
+use netsplit::plan::{Config, Plan, schedule};
 use netsplit::registry::Registry;
 use netsplit::report::Report;
 use netsplit::{cluster, simulate};
 use netsplit_checker::{Operation, Outcome};
+use netsplit_core::plan::MANUAL_NEMESIS;
+use netsplit_core::plan::case::Case;
 use netsplit_workloads::{Op, PlannedOp};
 use tempfile::TempDir;
 
@@ -46,9 +47,8 @@ fn load_registry(dir: &TempDir, file: &str) -> Registry {
 /// `expected_exit_code`, and returns the Markdown report.
 #[track_caller]
 fn run_and_read_report(dir: &TempDir, config_name: &str, expected_exit_code: i32) -> String {
-    let flags = format!(
-        "run --cluster {config_name}.toml --time-limit 8s --rate 10 --clients 5 --no-shrink --out runs --schedule"
-    );
+    let flags =
+        format!("run {config_name}.toml --time-limit 8s --rate 10 --clients 5 --no-shrink --out runs --schedule");
     run_expecting_exit(
         expected_exit_code,
         netsplit().args(flags.split(' ')).arg(format!("{EXAMPLES_DIR}/schedules/schism.toml")).current_dir(dir),

@@ -1,6 +1,5 @@
 //! The timers of TCP, for real programs and for simulated sockets. They follow RFC 6298, with the defaults of Linux.
 
-
 use std::time::Duration;
 
 /// The first retransmission timeout (RTO) of a handshake.

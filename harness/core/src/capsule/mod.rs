@@ -234,10 +234,8 @@ impl Capsule {
         if header.what.as_deref() != Some(FILE_TYPE_MARKER) {
             return Err(CapsuleError::NotOurs);
         }
-        if let Some(format) = header
-            .plan
-            .and_then(|plan| plan.format)
-            .filter(|format| !READABLE_FORMATS.contains(format))
+        if let Some(format) =
+            header.plan.and_then(|plan| plan.format).filter(|format| !READABLE_FORMATS.contains(format))
         {
             let version = header.netsplit.map_or("(unknown version)".into(), |version| sanitize(&version, 32));
             return Err(CapsuleError::Format { format, version });

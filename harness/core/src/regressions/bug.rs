@@ -164,7 +164,7 @@ impl Bug {
     pub fn is_reproduced_by(&self, trial: &Trial) -> bool {
         match &self.signature {
             Some(signature) => trial.signatures().contains(signature),
-            None => matches!(trial.results.overall, Overall::Invalid | Overall::Liveness),
+            None => trial.results.overall.is_failure(),
         }
     }
 

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use netsplit_platform::PROJECT_DIRECTORY;
 
-use crate::{ProgramCluster};
+use crate::ProgramCluster;
 
 /// The host directories that are mounted for the nodes of a run.
 #[derive(Clone, Debug, Default)]
@@ -22,8 +22,7 @@ impl ProgramCluster {
     /// Returns the directories that the nodes see.
     #[doc(hidden)]
     pub fn mounts(&self) -> Mounts {
-        let outer_dir =
-            self.outer_project_dir().filter(|_| !self.real_time);
+        let outer_dir = self.outer_project_dir().filter(|_| !self.real_time);
         let project_dir = match (&self.file, &self.maelstrom) {
             // Real-time runs have no private file system.
             _ if self.real_time => None,

@@ -254,7 +254,7 @@ impl<'a> ReportContext<'a> {
 
     /// Returns whether the run has a safety or liveness violation.
     pub fn has_violation(&self) -> bool {
-        matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
+        self.results.overall.is_failure()
     }
 
     /// Returns whether the nodes run different services.

@@ -111,7 +111,7 @@ impl Control {
         let (checker, evidence) = context.counterexample()?;
         let trial = Trial::outline(case).ok()?;
         let results = &trial.results;
-        if matches!(results.overall, Overall::Invalid | Overall::Liveness) {
+        if results.overall.is_failure() {
             return None;
         }
 

@@ -30,7 +30,7 @@ impl FailureStatus {
     /// Compares the replay `trial` with the capsule at `path`.
     pub(super) fn new(path: &Path, capsule: &Capsule, trial: &Trial) -> FailureStatus {
         let (recorded, signatures) = (recorded_signature(path, capsule), trial.signatures());
-        let has_failed = recorded.is_some() || capsule.verdict >= Overall::Liveness;
+        let has_failed = recorded.is_some() || capsule.verdict.is_failure();
         match (recorded, signatures.first().cloned()) {
             (Some(recorded), _) if signatures.contains(&recorded) => FailureStatus::Same(recorded),
             (Some(recorded), Some(current)) => FailureStatus::Different { recorded, current },

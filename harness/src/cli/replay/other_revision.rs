@@ -68,7 +68,10 @@ fn find_recorded_failure(path: &Path, registry: &Registry) -> Result<Option<u64>
         search_variations(&Trial::run(case)?, &bug, cpu_count(), &|| ())
     })?;
     let Some((number, variation)) = search.reproduction else {
-        print_important(&format!("The recorded failure occurs neither in this run nor in {} variations.", search.runs - 1));
+        print_important(&format!(
+            "The recorded failure occurs neither in this run nor in {} variations.",
+            search.runs - 1
+        ));
         return Ok(None);
     };
 

@@ -130,9 +130,7 @@ impl Engine {
         const IOPRIO_WHO_PROCESS: u64 = 1;
 
         let target_tid = match call.args {
-            [IOPRIO_WHO_PROCESS, who, ..] if who != 0 => {
-                self.tasks.host_tid(call.node, who as i32)?.as_raw() as u64
-            }
+            [IOPRIO_WHO_PROCESS, who, ..] if who != 0 => self.tasks.host_tid(call.node, who as i32)?.as_raw() as u64,
             _ => 0,
         };
         Ok(call.pass_with_args(|args| (args[0], args[1]) = (IOPRIO_WHO_PROCESS, target_tid)))

@@ -268,8 +268,7 @@ impl Engine {
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let node = NodeId(self.nodes.len());
         let dir = self.dir.join(&machine.name);
-        let files =
-            FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
+        let files = FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
         let mut rng = random::node_rng(self.seed, node.0, u64::MAX);
         let clock = Clock::new(&mut rng, self.time.start_date)?;
         self.clock_polling.configure(&clock);

@@ -167,8 +167,7 @@ impl Engine {
             PathBuf::from("/")
         } else {
             let directory = StartDirectory::find(call, dirfd)?;
-            if let Some(proc_path) = directory.path_to_removed_directory(path)
-            {
+            if let Some(proc_path) = directory.path_to_removed_directory(path) {
                 return Ok(self.resolve(call, dirfd, proc_path.as_bytes(), final_link)?.with_forced_rewrite());
             }
             directory.real_path

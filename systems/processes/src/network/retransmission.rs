@@ -22,8 +22,7 @@ impl Carrier {
         let is_syn_ack = flow.in_flight.front().is_some_and(|lost| matches!(lost.segment, Segment::SynAck));
         let is_handshake = !flow.is_established || is_syn_ack;
         // Each repeated SYN also repeats the SYN-ACK.
-        let delay =
-            if is_handshake { syn_backoff(flow.loss_count) } else { backoff(MIN_RTO, flow.loss_count) };
+        let delay = if is_handshake { syn_backoff(flow.loss_count) } else { backoff(MIN_RTO, flow.loss_count) };
         let retransmit_at = now + delay;
         flow.loss_count += 1;
         self.schedule_step(

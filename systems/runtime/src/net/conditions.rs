@@ -5,7 +5,6 @@
 //! hides duplicated and reordered segments, so those faults apply to datagrams and to the frames between peers instead.
 //! On a bandwidth-limited link, all data queues behind earlier data.
 
-
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, MutexGuard};
@@ -21,9 +20,6 @@ use crate::net::tcp::Kernel;
 use crate::net::traffic::TrafficTracker;
 use crate::node::rng::labeled_rng;
 use crate::sync::Mutex;
-
-#[doc(hidden)]
-pub use crate::compat::conditions_aliases::*;
 
 /// The fault rates and bandwidth limit for one direction of a link. Rates are per thousand messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -30,8 +30,6 @@ use std::sync::Arc;
 
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-pub use crate::compat::in_node::*;
 use crate::net::Net;
 use crate::node::clock::{Clock, START_TIME};
 use crate::node::disk::Disk;

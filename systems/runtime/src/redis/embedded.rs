@@ -100,9 +100,7 @@ impl EmbeddedRedis {
 
         // An unsupported option of a queued command causes an error only at `EXEC`.
         let may_be_unsupported = matches!(output.reply, Reply::Error(_)) || output.reply == Reply::QUEUED;
-        if may_be_unsupported
-            && let Some(name) = unsupported::name_of(command)
-        {
+        if may_be_unsupported && let Some(name) = unsupported::name_of(command) {
             self.state_log.report_unsupported_redis_command(name);
         }
         if self.engine.borrow().has_deadlines() {

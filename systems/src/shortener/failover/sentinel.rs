@@ -59,13 +59,7 @@ impl Sentinel {
         let last_reply_times = node.peers.iter().map(|peer| (peer.clone(), Instant::now())).collect();
         let last_reply_times = Arc::new(Mutex::new(last_reply_times));
         let defer_until = Arc::new(Mutex::new(Instant::now()));
-        Sentinel {
-            server,
-            peers,
-            rng: node.rng.clone(),
-            last_reply_times,
-            defer_until,
-        }
+        Sentinel { server, peers, rng: node.rng.clone(), last_reply_times, defer_until }
     }
 
     /// Starts the background tasks that ping peers and monitor the primary.

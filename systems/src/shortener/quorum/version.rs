@@ -84,13 +84,7 @@ impl VersionGenerator {
     ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
         let (node_id, clock) = (node.id.clone(), node.clock.clone());
-        Ok(VersionGenerator {
-            node_id,
-            incarnation,
-            next_sequence: Arc::default(),
-            source,
-            clock,
-        })
+        Ok(VersionGenerator { node_id, incarnation, next_sequence: Arc::default(), source, clock })
     }
 
     pub(super) fn has_restarted(&self) -> bool {

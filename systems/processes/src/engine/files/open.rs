@@ -47,9 +47,7 @@ impl Engine {
             return self.redirect_open(call, path_arg.index, &captured_path, ExitAction::Restore);
         }
         let flags = open_flags(call)?;
-        if self.is_link_to_output(call.node, &file)
-            && flags & NO_FOLLOW_FLAGS == 0
-        {
+        if self.is_link_to_output(call.node, &file) && flags & NO_FOLLOW_FLAGS == 0 {
             return self.reopen_output(call, flags);
         }
         if flags & libc::O_PATH == 0 {
@@ -87,8 +85,7 @@ impl Engine {
         if let Some(directory) = self.create_proc_listing(call, &name) {
             return self.redirect_open(call, path_arg_index, &directory, ExitAction::Restore).map(Some);
         }
-        let Some(content) = mount_table(path).or_else(|| self.simulated_file_contents(call, &name))
-        else {
+        let Some(content) = mount_table(path).or_else(|| self.simulated_file_contents(call, &name)) else {
             return Ok(None);
         };
         let generated_path = self.node(call).system_dir().join(name.replace('/', "_"));

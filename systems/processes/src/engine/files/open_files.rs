@@ -49,9 +49,7 @@ impl Engine {
     pub(crate) fn move_users_to_copy(&mut self, call: &Call, original: &Path, copy: &Path) -> Result<(), Error> {
         let users = self.one_call_per_process(call)?;
         let processes = self.tasks.processes.iter().filter(|(id, process)| {
-            process.node == call.node
-                && users.iter().all(|user| user.process != **id)
-                && may_use(process.pid, original)
+            process.node == call.node && users.iter().all(|user| user.process != **id) && may_use(process.pid, original)
         });
         let handle = open(copy, OFlag::O_PATH | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC, Mode::empty());
         let handle = handle.ok().map(Rc::new);

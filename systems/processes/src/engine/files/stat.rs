@@ -106,11 +106,8 @@ impl Engine {
         }
         let path_index = usize::from(matches!(call.number, S::newfstatat | S::statx));
         let path = call.memory().read_c_string(call.args[path_index]).unwrap_or_default();
-        let generated_file = if path.starts_with(b"/etc/") {
-            self.open_generated(call, path_index, &path)?
-        } else {
-            None
-        };
+        let generated_file =
+            if path.starts_with(b"/etc/") { self.open_generated(call, path_index, &path)? } else { None };
         let mut registers = match generated_file {
             Some(Action::PassToKernelThen(registers, _)) => registers,
             _ => self.translated_registers(call)?,

@@ -33,8 +33,7 @@ fn has_name(call: &Call, header: u64) -> bool {
 impl Engine {
     /// Returns whether a call on a connection-oriented socket has a `msghdr` with an address that must be hidden.
     pub(super) fn has_message_address(&self, call: &Call, inode: u64) -> bool {
-        self.sockets.by_inode.contains_key(&inode)
-            && message_headers(call).any(|header| has_name(call, header))
+        self.sockets.by_inode.contains_key(&inode) && message_headers(call).any(|header| has_name(call, header))
     }
 
     /// Returns the registers of a `sendmsg` whose `msghdr` is a copy without the destination.

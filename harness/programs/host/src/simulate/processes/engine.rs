@@ -8,8 +8,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_core::config::Mounts;
 use netsplit_core::config::node_program::{NodeProgram, client_address, node_address};
-use netsplit_core::config::{Mounts};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
 use netsplit_core::recording::log::with_host;

@@ -45,10 +45,10 @@ impl MachineState {
         // The `mid_sync` crashes of an application's own program happen between two file operations, because such a
         // program may never sync. The same applies to the server in a drill.
         let is_own_program = case.deployment().has(|cluster| {
-                let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
-                let is_drill = netsplit_core::config::drills::find(&case.nemesis).is_some();
-                (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
-            });
+            let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
+            let is_drill = netsplit_core::config::drills::find(&case.nemesis).is_some();
+            (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
+        });
         let kills = case.schedule.iter().filter(|step| {
             is_own_program
                 && step.mid_sync

@@ -62,10 +62,7 @@ struct Recipe<'a> {
 
 impl ProgramsState {
     /// Finds or prepares the disks of the nodes that run an image with a setup command.
-    pub(super) fn load_prepared_disks(
-        &mut self,
-        cluster: &ProgramCluster,
-    ) -> Result<(), ProgramError> {
+    pub(super) fn load_prepared_disks(&mut self, cluster: &ProgramCluster) -> Result<(), ProgramError> {
         // A disk does not contain the writes to shared directories.
         let Some(date) = cluster.initial_clock_time().filter(|_| cluster.share.is_empty()) else { return Ok(()) };
         let services = &cluster.application.services;

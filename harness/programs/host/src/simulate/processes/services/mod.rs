@@ -15,9 +15,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::lookup::ServiceInfo;
 use netsplit_core::config::application::service::{RestartPolicy, Service, StartCondition};
-use netsplit_core::config::{ProgramCluster};
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use tokio::time::sleep;
