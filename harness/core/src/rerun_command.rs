@@ -116,7 +116,7 @@ impl Launcher {
 const NETSPLIT_COMMAND: &str = "netsplit";
 
 /// Formats a path, in quotes if a shell would split it.
-pub(crate) fn path_argument(path: &Path) -> String {
+pub fn path_argument(path: &Path) -> String {
     let text = path.display().to_string();
     if text.contains(' ') { shell_quote(&text) } else { text }
 }

@@ -8,7 +8,7 @@ use netsplit_compare::metrics::anomaly::{self, AnomalyStatus, LOST_WRITE, STALE_
 use netsplit_compare::metrics::freshness::Freshness;
 use serde_json::Value;
 
-use crate::saved_runs::{SMALL, latest_trial, row, run_in};
+use crate::saved_runs::{SMALL, latest_trial, row, run_in, with_updates_undone};
 
 #[test]
 fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
@@ -90,7 +90,7 @@ fn a_lost_write_that_only_the_final_reads_miss_is_not_also_a_stale_read() {
 }
 
 #[test]
-fn a_create_at_a_stale_node_undoes_updates_only_in_stored_plans() {
+fn a_create_at_a_stale_node_must_not_undo_updates() {
     for (system, isolated_from) in [("crdt", "4s"), ("quorum:r=1:w=1:versions=timestamp-after-read", "0s")] {
         let dir = tempfile::tempdir().unwrap();
         let fault = format!("--fault isolate=n1,at={isolated_from},for=12s");
@@ -98,13 +98,8 @@ fn a_create_at_a_stale_node_undoes_updates_only_in_stored_plans() {
         let fixed = latest_trial(dir.path());
         assert_eq!((fixed.results.overall, fixed.assess().losses().count()), (Overall::Valid, 0), "{system}");
 
-        let mut case = fixed.case.clone();
-        case.plan.format = 10;
-        let stored = Trial::run(case).unwrap();
-        assert_eq!((stored.results.overall, stored.assess().losses().count()), (Overall::Valid, 1), "{system}");
-
-        // The clocks agree, so a new run has no excuse for that history.
-        let results = check_run(&fixed.case, &stored.recording);
+        // The clocks agree, so the design has no excuse for such a loss.
+        let results = with_updates_undone(fixed).results;
         assert_eq!(results.evidence().next().map(|(checker, _)| checker), Some("durable"), "{system}");
     }
 }

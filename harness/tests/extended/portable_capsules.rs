@@ -194,10 +194,10 @@ fn pinned_project() -> Machine {
     Machine::new(&[], build)
 }
 
-/// If this test fails, a change to the engine has broken the replay of existing capsules. Make the change depend on the
-/// plan's format.
+/// If this test fails, the engine has changed what programs observe. Increment `SIMULATOR_REVISION`, and record the
+/// capsule again with `netsplit replay pinned.json --run-programs --out DIR`.
 #[test]
-fn a_capsule_from_an_earlier_build_replays_identically() {
+fn a_capsule_from_another_build_of_this_revision_replays_identically() {
     let machine = pinned_project();
     let output = run_expecting_exit(0, &mut machine.netsplit("origin", "", "replay pinned.json --run-programs"));
     assert_prints(&output, &[IDENTICAL]);

@@ -7,7 +7,7 @@ mod stored_files;
 
 use stored_files::StoredFiles;
 
-use crate::program::{run_expecting_exit, run_to_completion};
+use crate::program::run_expecting_exit;
 
 const APPLICATION: &str = "b9d494f/application";
 
@@ -29,11 +29,12 @@ fn application_fails_only_under_its_schedule() {
 }
 
 #[test]
-fn application_capsule_replays_to_its_verdict() {
-    let files = StoredFiles::copy(APPLICATION);
-    // The exit code depends on the digest, which can differ with other builds of Python and Redis.
-    let output = run_to_completion(&mut files.netsplit("replay capsule.json --run-programs --format json"));
-    assert!(output.stdout.contains(r#""verdict":"invalid""#), "{}", output.combined_output());
+fn application_capsules_replay_to_their_verdict() {
+    for release in ["b9d494f", "c8a6ded", "21bc792", "a38d9d2"] {
+        let files = StoredFiles::copy(&format!("{release}/application"));
+        let output = run_expecting_exit(1, &mut files.netsplit("replay capsule.json --run-programs --format json"));
+        assert!(output.stdout.contains(r#""verdict":"invalid""#), "{release}: {}", output.combined_output());
+    }
 }
 
 #[test]

@@ -91,7 +91,7 @@ fn rejects_a_foreign_truncated_or_incompatible_capsule_in_one_line() {
     assert!(replay_error(b"{\"a\": 1}").contains("not a netsplit capsule"));
     assert!(replay_error(b"\x80\x00garbage").contains("line 1"));
     assert!(replay_error(b"\xff\xfe{\0}\0").contains("UTF-16"));
-    assert!(replay_error(valid_capsule.replace("\"format\": 12", "\"format\": 99").as_bytes()).contains("format 99"));
+    assert!(replay_error(valid_capsule.replace("\"format\": 13", "\"format\": 99").as_bytes()).contains("format 99"));
     assert!(replay_error(valid_capsule.replace("\"tick_ms\": 5", "\"tick_ms\": 0").as_bytes()).contains("tick"));
     assert!(
         replay_error(valid_capsule.replace("\"n2\"", "\"../../n2\"").as_bytes()).contains("is not a valid node name")

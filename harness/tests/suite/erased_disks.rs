@@ -9,7 +9,7 @@ use netsplit_runtime::system::{LossReason, System};
 use netsplit_workloads::{Op, PlannedOp};
 
 use super::cluster::{NODES, run_scenario};
-use crate::saved_runs::{latest_trial, run_in};
+use crate::saved_runs::{latest_trial, run_in, with_updates_undone};
 
 fn system(name: &str) -> &'static System {
     Registry::builtin().system(name).expect("it is registered")
@@ -65,21 +65,18 @@ fn the_requests_of_an_erased_node_are_not_taken_for_duplicates() {
 }
 
 #[test]
-fn an_erased_node_reuses_its_incarnation_number_only_in_older_plans() {
+fn an_erased_node_does_not_reuse_its_incarnation_number() {
     let dir = tempfile::tempdir().unwrap();
     let scenario = "--nodes 3 --fault amnesia=n3,at=3200ms,for=200ms --duration 4s --rate 5 --no-shrink --out .";
     for name in ["crdt", "quorum", "raft", "redis-cache", "tables", "two-phase-commit", "mailbox"] {
         let run = run_in(dir.path(), &format!("run {name} {scenario}"));
         assert!(run.code <= 3, "{}", run.combined_output());
 
-        let mut case = latest_trial(dir.path()).case;
-        for (format, is_reused) in [(case.format, false), (11, true)] {
-            case.plan.format = format;
-            let violations = Trial::run(case.clone()).unwrap().recording.contradictions;
-            let has_reuse =
-                violations.iter().any(|violation| matches!(violation.invariant, Invariant::Incarnation(..)));
-            assert_eq!(has_reuse, is_reused, "{name} in format {format}");
-        }
+        let trial = latest_trial(dir.path());
+        assert!(trial.results.effects[0].is_effective(), "{name}");
+        let violations = trial.recording.contradictions;
+        let has_reuse = violations.iter().any(|violation| matches!(violation.invariant, Invariant::Incarnation(..)));
+        assert!(!has_reuse, "{name}");
     }
 }
 
@@ -96,20 +93,18 @@ fn a_lost_disk_excuses_only_a_write_that_no_other_disk_had() {
     let update = Op::on(create.key(), "write", &["https://new.example"]);
     case.plan.finale = vec![Op::on(create.key(), "read", &[])];
 
-    // In format 11, the repeated create undoes an update that every node had. Only n2 gets the update at 4200 ms.
-    for (format, update_ms, expected_reasons, expected) in [
-        (11, 3200, vec![None], Overall::Invalid),
-        (case.format, 4200, vec![Some(LossReason::LostDisk)], Overall::Valid),
-    ] {
+    // Every node gets the update at 3200 ms, and only n2 gets it at 4200 ms.
+    for (update_ms, expected_reasons, expected) in
+        [(3200, vec![None], Overall::Invalid), (4200, vec![Some(LossReason::LostDisk)], Overall::Valid)]
+    {
         // The first create finds that the old connection is closed.
         let ops = [(update_ms, &update), (5000, &create), (5200, &create)];
-        case.plan.format = format;
         case.plan.scripts = vec![ops.map(|(at_ms, op)| PlannedOp { at_ms, node: "n2".into(), op: op.clone() }).into()];
 
-        let trial = Trial::run(case.clone()).unwrap();
+        let trial = with_updates_undone(Trial::run(case.clone()).unwrap());
         let assessment = trial.assess();
         let reasons: Vec<_> = assessment.losses().map(|loss| loss.reason).collect();
-        assert_eq!((reasons, trial.results.overall), (expected_reasons, expected), "format {format} at {update_ms} ms");
+        assert_eq!((reasons, trial.results.overall), (expected_reasons, expected), "at {update_ms} ms");
 
         let history = Label::attach(&trial.recording.history, &case, &trial.results, &assessment);
         let stored_run = StoredRun::new(None, Label::read(&history), None, &case.registry).unwrap();

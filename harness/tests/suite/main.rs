@@ -39,6 +39,7 @@ mod manual_commands;
 mod manual_links;
 #[path = "../support/markdown.rs"]
 mod markdown;
+mod migration;
 mod network;
 mod next_steps;
 mod output;
@@ -61,6 +62,8 @@ mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
 mod shell;
+#[path = "../support/stored_files.rs"]
+mod stored_files;
 mod tokio_tasks;
 mod turmoil_sockets;
 mod user_files;

@@ -160,22 +160,6 @@ fn resp3_has_maps_sets_and_one_null() {
 }
 
 #[test]
-fn an_older_plan_keeps_its_replies_and_its_verdict() {
-    let mut case = create_case("", |_| send("TTL k; SET k a EX 1; HELLO 3; EVAL"));
-    case.plan.format = 9;
-    let trial = Trial::run(case).unwrap();
-
-    let expected = [
-        "-ERR unknown command 'TTL', with args beginning with: 'k'",
-        "-ERR the embedded Redis has no clock and so no expiry",
-        "-NOPROTO unsupported protocol version",
-        "-ERR unknown command 'EVAL', with args beginning with:",
-    ];
-    assert_eq!(replies(&trial), expected);
-    assert!(trial.results.was_checked());
-}
-
-#[test]
 fn a_power_loss_erases_more_without_syncs_than_with_a_sync_every_second() {
     let [always, every_second, no] = ["always", "everysec", "no"].map(|fsync| {
         let config = Config { system: format!("redis:fsync={fsync}"), workload: "set".into(), ..small_config() };

@@ -1,31 +1,34 @@
 //! Checks that the flags, names and stored files of earlier releases still work.
 
-#[path = "../support/stored_files.rs"]
-mod stored_files;
-
-use std::collections::BTreeSet;
 use std::fs;
 
 use serde_json::Value;
-use stored_files::StoredFiles;
 
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
+use crate::stored_files::StoredFiles;
 
-const RELEASES: [&str; 4] = ["474d74a", "47a2e1c", "7fb06e8", "b9d494f"];
+const LAST_RELEASE: &str = "571a8af";
+
+/// The releases that have a schedule and the shards of a campaign.
+const RELEASES: [&str; 5] = ["474d74a", "47a2e1c", "7fb06e8", "b9d494f", LAST_RELEASE];
+
+/// The capsules whose failure depends on the network or the designs of their time.
+const TIMING_DEPENDENT: [(&str, &str); 6] = [
+    ("474d74a", "mailbox-resend.json"),
+    ("474d74a", "quorum-lww.json"),
+    ("474d74a", "redis-stale-cache.json"),
+    ("474d74a", "three-phase-commit.json"),
+    ("7fb06e8", "leader-no-fence.json"),
+    ("7fb06e8", "quorum-tied.json"),
+];
 
 fn parse(json: &str) -> Value {
     serde_json::from_str(json).expect("valid JSON")
 }
 
-/// Returns the distinct lines that `file` has in any release.
-fn released_lines(file: &str) -> BTreeSet<String> {
-    let text = RELEASES.map(|release| StoredFiles::copy(release).read(file)).concat();
-    text.lines().map(str::to_owned).collect()
-}
-
 #[test]
 fn flags_are_accepted() {
-    for arguments in released_lines("flags.txt") {
+    for arguments in StoredFiles::copy(LAST_RELEASE).read("flags.txt").lines() {
         run_expecting_exit(0, netsplit().args(arguments.split_whitespace()).arg("--help"));
     }
 }
@@ -33,7 +36,7 @@ fn flags_are_accepted() {
 #[test]
 fn names_are_listed() {
     let catalog = run_expecting_exit(0, netsplit().args(["list", "--format", "json"])).stdout;
-    for line in released_lines("names.txt") {
+    for line in StoredFiles::copy(LAST_RELEASE).read("names.txt").lines() {
         let (_, name) = line.split_once(' ').expect("a line has a category and a name");
         assert!(catalog.contains(&format!("\"{name}\"")), "missing from the catalog: {line}");
     }
@@ -41,9 +44,15 @@ fn names_are_listed() {
 
 #[test]
 fn capsules_replay_to_their_verdict() {
-    for files in RELEASES.into_iter().chain(["21bc792"]).map(StoredFiles::copy) {
+    for release in RELEASES.into_iter().chain(["21bc792", "df9c26d", "f95bed5"]) {
+        let files = StoredFiles::copy(release);
         for entry in fs::read_dir(files.path("capsules")).unwrap() {
             let path = entry.unwrap().path();
+            // `migration.rs` tests what happens to such a capsule.
+            if TIMING_DEPENDENT.iter().any(|(other, file)| *other == release && path.ends_with(file)) {
+                continue;
+            }
+
             let capsule = parse(&fs::read_to_string(&path).unwrap());
             let output = run_to_completion(files.netsplit("replay --format json").arg(&path));
             assert!(output.code <= 3, "{}: {}", path.display(), output.combined_output());

@@ -85,20 +85,3 @@ fn flags_that_do_not_apply_are_usage_errors() {
     run_in(&dir, 0, "run redis --workload set --nemesis none --duration 1s");
     assert!(run_in(&dir, 64, "replay --until violation").stderr.contains("there is no violation to stop at"));
 }
-
-#[test]
-fn a_corrected_verdict_is_a_warning_for_an_older_capsule_and_an_error_for_a_new_one() {
-    let dir = record_lost_write();
-    let older_path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/474d74a/capsules/redis-stale-cache.json");
-    for (path, exit_code, message) in [
-        (older_path.into(), 1, "the version that recorded it judged it valid"),
-        (dir.path().join("results/runs/latest/capsule.json"), 70, "only in its verdict"),
-    ] {
-        let mut capsule: serde_json::Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
-        capsule["verdict"] = "valid".into();
-        fs::write(dir.path().join("capsule.json"), capsule.to_string()).unwrap();
-
-        let errors = run_in(&dir, exit_code, "replay capsule.json").stderr;
-        assert!(errors.contains(message), "{errors}");
-    }
-}

@@ -103,12 +103,10 @@ fn no_request_uses_a_connection_that_redis_has_closed() {
     let scenario = "redis --workload retarget --fault crash=redis,at=3100ms,for=100ms --duration 5s --rate 5";
     run_in(dir.path(), &format!("run {scenario} --out ."));
 
-    let mut case = latest_trial(dir.path()).case;
-    for (format, has_errors) in [(case.format, false), (10, true)] {
-        case.plan.format = format;
-        let events = Trial::run(case.clone()).unwrap().recording.history.events;
-        assert_eq!(events.iter().any(|event| event.error.is_some() && event.time.as_millis() > 3500), has_errors);
-    }
+    let events = latest_trial(dir.path()).recording.history.events;
+    let after_restart: Vec<_> = events.iter().filter(|event| event.time.as_millis() > 3500).collect();
+    assert!(after_restart.len() > 10, "{after_restart:?}");
+    assert!(after_restart.iter().all(|event| event.error.is_none()), "{after_restart:?}");
 }
 
 #[test]
@@ -122,12 +120,11 @@ fn a_redirect_succeeds_while_redis_cannot_count_its_click() {
     // Redis exits at its first write, which must be a click.
     let mut case = latest_trial(dir.path()).case;
     case.plan.scripts.iter_mut().for_each(|script| script.retain(|planned| planned.op.f == "read"));
-    let [failures, older_failures] = [case.format, 11].map(|format| {
-        case.plan.format = format;
-        let events = Trial::run(case.clone()).unwrap().recording.history.events;
-        events.iter().filter(|event| event.error.is_some()).count()
-    });
-    assert!(failures < older_failures, "{failures} failures, and {older_failures} in format 11");
+    let history = Trial::run(case).unwrap().recording.history;
+    let operations = history.operations().unwrap();
+    let mut reads = operations.iter().filter(|read| read.invocation.time.as_millis() >= 3500);
+    assert!(reads.next().unwrap().is_ok(), "the read whose click stops Redis succeeds");
+    assert!(!reads.next().unwrap().is_ok(), "Redis has stopped");
 }
 
 #[test]

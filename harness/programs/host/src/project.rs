@@ -174,7 +174,8 @@ fn search(capsule: &Capsule, recorded: &Path, capsule_path: &Path, cwd: &Path) -
         suffixes.iter().flat_map(|suffix| capsule_dirs().chain(cwd.ancestors()).map(move |dir| dir.join(suffix)));
     let mut nearby = nearby.filter(is_project);
     if recorded.is_absolute() && recorded.is_file() {
-        // A checkout with the same config is a copy, and takes precedence over the original.        let digest = config::file_digest(recorded).ok()?;
+        // A checkout with the same config is a copy, and takes precedence over the original.
+        let digest = config::file_digest(recorded).ok()?;
         let local = suffixes.iter().map(|suffix| cwd.join(suffix)).filter(is_project);
         return local.chain(nearby).find(|anchor| config::file_digest(anchor).is_ok_and(|other| other == digest));
     }

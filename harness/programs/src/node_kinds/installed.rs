@@ -57,8 +57,7 @@ fn redis_server(case: &Case, policy: FsyncPolicy) -> InstalledPrograms {
     let appendfsync = AppendFsync::of_host(policy, case.variant().parameters).as_str();
     let port = REDIS_PORT.to_string();
     let command = [
-        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "16", "--loglevel", "warning"]
-            [..],
+        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "16", "--loglevel", "warning"][..],
         &["--save", "", "--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"],
     ];
     let command = command.concat().into_iter().map(str::to_owned).collect();

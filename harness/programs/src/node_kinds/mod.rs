@@ -25,9 +25,7 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 use crate::config;
-use crate::config_types::{
-    NodeProgram, NumberReader, ProgramCluster, ProgramDigests, ProgramSupport, Request,
-};
+use crate::config_types::{NodeProgram, NumberReader, ProgramCluster, ProgramDigests, ProgramSupport, Request};
 use crate::requests::Requester;
 use crate::view::{ClusterView, RunContext};
 use crate::workloads::monotonic::RequestNumberReader;

@@ -30,11 +30,8 @@ impl ClusterView<'_> {
     pub(super) fn installed_programs(&self, case: &Case) -> Result<InstalledPrograms, ProgramsNotAllowedError> {
         self.check_allowed()?;
         let mounts = self.mounts();
-        let run_context = RunContext {
-            nodes: &case.nodes,
-            seed: case.seed,
-            config_dir: &mounts.path_in_node(self.config_dir()),
-        };
+        let run_context =
+            RunContext { nodes: &case.nodes, seed: case.seed, config_dir: &mounts.path_in_node(self.config_dir()) };
         let node_programs = self.programs_for_run(run_context);
         Ok(InstalledPrograms {
             client_commands: self.client_programs(case.workload, run_context, case.scripts.len()),

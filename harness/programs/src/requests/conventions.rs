@@ -7,7 +7,6 @@ use std::ops::RangeInclusive;
 use self::Sender::{Action, Table};
 use super::outcome::ResponseClass::{self, Ok as Success, Refused, Unknown};
 use super::protocol::sql::Columns;
-use crate::config_types::{ClientVersion};
 
 /// The origin of a request, which selects a column of the tables below.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

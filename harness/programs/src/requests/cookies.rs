@@ -10,7 +10,6 @@ use std::time::Duration;
 use cookie::Cookie;
 use time::OffsetDateTime;
 
-
 /// The maximum number of cookies per client, and the maximum size of a cookie. Browsers have similar limits.
 const MAX_COOKIES: usize = 200;
 const MAX_COOKIE_BYTES: usize = 8 << 10;
@@ -35,10 +34,7 @@ struct StoredCookie {
 
 impl CookieJar {
     pub(crate) fn new(initial_clock_time: Duration) -> CookieJar {
-        CookieJar {
-            initial_clock_time,
-            ..CookieJar::default()
-        }
+        CookieJar { initial_clock_time, ..CookieJar::default() }
     }
 
     /// Applies a `Set-Cookie` header from the response to a request for `request_path`.

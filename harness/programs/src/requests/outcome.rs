@@ -15,7 +15,7 @@ use super::values::{
     excerpt, is_absent_value, parse_embedded_json, parse_integer, reports_missing_key, to_plain_text, unwrap_scalar,
 };
 use super::{AttemptError, RedirectTarget};
-use crate::config_types::{Request};
+use crate::config_types::Request;
 
 /// The purpose of a request, which determines how its response is interpreted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

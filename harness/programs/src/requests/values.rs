@@ -43,7 +43,8 @@ pub(crate) fn excerpt(text: &str) -> String {
     text.trim_end().chars().take(MAX_EXCERPT_CHARS).collect()
 }
 
-/// Truncates a text like [`excerpt`], and appends an ellipsis if characters were removed.pub(crate) fn excerpt_with_ellipsis(text: &str) -> String {
+/// Truncates a text like [`excerpt`], and appends an ellipsis if characters were removed.
+pub(crate) fn excerpt_with_ellipsis(text: &str) -> String {
     let start = excerpt(text);
     if start.len() < text.trim_end().len() { format!("{start}…") } else { start }
 }

@@ -13,7 +13,7 @@ use netsplit_workloads::{Client, Invocation, Op};
 use super::validation::validate_placeholder_names;
 use super::{Registers, RequestTable};
 use crate::application::actions::Login;
-use crate::config_types::{Application};
+use crate::config_types::Application;
 use crate::requests::Requester;
 use crate::view::ClusterView;
 

@@ -11,7 +11,6 @@ use netsplit_workloads::{Op, PlannedOp, WorkloadShape};
 use super::account::operations::{only_observes, precedes};
 use super::context::ReportContext;
 use super::counterexample::{counterexample_operations, find_violation};
-use crate::judge::Overall;
 use crate::plan::case::Case;
 
 /// The time for the first election of a design with a leader.

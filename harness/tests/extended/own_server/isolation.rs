@@ -36,18 +36,6 @@ fn a_capsule_cannot_gain_a_shared_directory_without_consent() {
 }
 
 #[test]
-fn format_4_plan_uses_the_host_path_of_the_project() {
-    let prepare_config = format!("prepare = ['/bin/sh', '-c', 'echo {{here}}; test {{here}} = {PROJECT_DIRECTORY}']");
-    let project = Project::with_store_server("plain", &prepare_config, "");
-    project.run(0);
-    let mut capsule: serde_json::Value = serde_json::from_str(&project.read("runs/latest/capsule.json")).unwrap();
-    capsule["plan"]["format"] = 4.into();
-    let project = project.with_file("old.json", &capsule.to_string());
-    let output = run_expecting_exit(70, &mut project.netsplit("replay old.json")).combined_output();
-    assert!(output.contains(project.0.path().to_str().unwrap()) && !output.contains(PROJECT_DIRECTORY), "{output}");
-}
-
-#[test]
 fn a_run_replays_from_a_checkout_at_another_path() {
     let project = Project::with_store_server("plain", "prepare = 'realpath {here}/store.py'", "");
     project.run(0);

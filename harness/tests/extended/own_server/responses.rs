@@ -146,7 +146,7 @@ fn mariadb_accepts_a_password_procedures_and_several_statements() {
 }
 
 #[test]
-fn redirect_following_depends_on_the_plan_format_not_the_date() {
+fn only_an_undated_capsule_of_format_4_is_migrated_to_follow_no_redirects() {
     let project = Project::with_store_server("plain", "timeouts = []", "");
     project.run(0);
     let mut capsule: Json = serde_json::from_str(&project.read("runs/latest/capsule.json")).unwrap();

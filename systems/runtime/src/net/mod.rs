@@ -62,7 +62,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
-use crate::causes::{CauseRecorder, ItemOperations, Outgoing, StreamCauses};
+use crate::causes::{CauseRecorder, ItemOperations, StreamCauses};
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};

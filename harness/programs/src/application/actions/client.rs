@@ -26,7 +26,7 @@ use super::run_state::{RunState, SETUP_CLIENT, Session};
 use super::step::Step;
 use crate::config_types::{ActionRecord, CLIENT_SETUP, MAX_RETRY_DELAY, PlannedAction, ProgramCluster, SETUP};
 use crate::exec;
-use crate::requests::{RenderError, ServiceClient, Task, Values, excerpt, to_plain_text};
+use crate::requests::{RenderError, Sender, ServiceClient, Task, Values, excerpt, to_plain_text};
 
 /// The delay before the first retry. It doubles with each further retry.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);

@@ -169,11 +169,7 @@ impl OutcomeRules {
     }
 
     /// Interprets the result of a request. `redis_words` is the command if the request is a Redis command.
-    pub(super) fn classify_request(
-        &self,
-        result: Result<Response, SendError>,
-        redis_words: &[String],
-    ) -> Attempt {
+    pub(super) fn classify_request(&self, result: Result<Response, SendError>, redis_words: &[String]) -> Attempt {
         let reply = match result {
             Ok(Response::Http(response)) => return self.classify_http(response),
             Ok(response) => Reply::Service(response),
@@ -211,8 +207,7 @@ impl OutcomeRules {
             response.chain().filter_map(|response| response.header("location")).chain([&*body]).collect();
         // A server often responds with one of these redirects after it has applied a request.
         let may_be_applied = response.redirects.iter().any(|redirect| redirect.status <= 303);
-        let login_page =
-            self.login_pages.as_ref().and_then(|pages| pages.find_redirect(&response));
+        let login_page = self.login_pages.as_ref().and_then(|pages| pages.find_redirect(&response));
         let detour = match &login_page {
             Some(page) => Some(format!("redirected to the login page {page}")),
             None => response.describe_detour(),
@@ -222,9 +217,7 @@ impl OutcomeRules {
             matches!(status, 307 | 308) && (response.method.is_safe() || response.leaves_application);
         let equivalent_status = if is_final_redirect { 302 } else { status };
         let default_meaning = match Sender::Action.classify_status(equivalent_status) {
-            ResponseClass::Ok if detour.is_some() || self.reports_error(&response) => {
-                UNACKNOWLEDGED
-            }
+            ResponseClass::Ok if detour.is_some() || self.reports_error(&response) => UNACKNOWLEDGED,
             ResponseClass::Ok => ACKNOWLEDGED,
             ResponseClass::Refused if may_be_applied => UNACKNOWLEDGED,
             ResponseClass::Refused if status == 409 => REFUSED,

@@ -13,7 +13,7 @@ use super::definition::{Definition, Definitions, constant_values};
 use super::generate::generate_phases;
 use super::links::KnownLinks;
 use crate::config_types::{CLIENT_SETUP, PlannedAction, ProgramCluster, SETUP};
-use crate::requests::{CookieJar, Sender, Values};
+use crate::requests::{CookieJar, Values};
 
 /// The client number of the operations of `[setup]`.
 pub(super) const SETUP_CLIENT: u32 = 0;

@@ -14,7 +14,6 @@ use super::outcome::{Effect, Handling, OutcomeRules, Reply};
 use super::run_state::RunState;
 use super::*;
 use crate::config::parse;
-use crate::requests::conventions::Sender;
 use crate::requests::protocol::sql::QueryResult;
 use crate::requests::redirects::LoginPages;
 use crate::requests::{CookieJar, HttpResponse, Response, Values};
@@ -128,13 +127,7 @@ fn an_action_waits_for_a_value_and_survives_the_removal_of_its_source() {
     let (start_time, request_timeout) = (Duration::ZERO, Duration::ZERO);
     let state = RunState::new(
         &cluster,
-        &ClientRun {
-            client_count: 8,
-            nodes: &cluster.all_nodes(),
-            setup: &setup,
-            start_time,
-            request_timeout,
-        },
+        &ClientRun { client_count: 8, nodes: &cluster.all_nodes(), setup: &setup, start_time, request_timeout },
     );
     let (buy, pay) = (&state.definitions.actions["buy"], &state.definitions.actions["pay"]);
     let payment = PlannedAction { client: 1, sources: [("order".into(), 20)].into(), ..PlannedAction::default() };

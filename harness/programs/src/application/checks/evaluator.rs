@@ -31,7 +31,7 @@ use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, Result, V
 use crate::application::actions::Login;
 use crate::config_types::Check;
 use crate::exec::ExecOutput;
-use crate::requests::{KeyError, Sender, ServiceClient, ServiceDirectory, excerpt, to_plain_text};
+use crate::requests::{KeyError, ServiceClient, ServiceDirectory, excerpt, to_plain_text};
 
 /// The number of lines at the end of each output stream that a finding quotes.
 const MAX_OUTPUT_LINES: usize = 8;
@@ -200,8 +200,7 @@ impl<'c> Evaluator<'c> {
     /// Evaluates a key. A key that was removed from the result of `for_each` in the meantime cannot break a rule.
     async fn evaluate_listed_key(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Evaluation {
         let outcome = self.evaluate_key(node, key).await?;
-        let may_be_removed = self.kind == CheckKind::Always
-            && matches!(self.sources.keys, KeySource::Query(_));
+        let may_be_removed = self.kind == CheckKind::Always && matches!(self.sources.keys, KeySource::Query(_));
         if may_be_removed && outcome != Outcome::Holds && !self.list_keys().await?.contains(&key.cloned()) {
             return Ok(Outcome::Holds);
         }

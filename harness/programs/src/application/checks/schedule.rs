@@ -352,7 +352,7 @@ impl<'c> Monitor<'c> {
         while !self.runs_commands() && self.attempt().await?.is_err() {
             sleep(Duration::from_secs(1)).await;
         }
-        while !self.runs_commands() && timeline.settled.is_some() && self.evaluator.missing_evidence().is_some() {
+        while !self.runs_commands() && self.evaluator.missing_evidence().is_some() {
             sleep(Duration::from_secs(1).max(timeline.now().saturating_sub(timeline.start) / 4)).await;
             let _result = self.attempt().await?;
         }

@@ -19,8 +19,7 @@ use crate::application::actions::Login;
 use crate::exec::{self, ExecError};
 use crate::requests::command::CommandTemplate;
 use crate::requests::{
-    Credentials, Page, PreparedRequest, RequestTemplate, Response, SendError, Sender, ServiceClient, Values,
-    to_plain_text,
+    Credentials, Page, PreparedRequest, RequestTemplate, Response, SendError, ServiceClient, Values, to_plain_text,
 };
 
 /// The number of times that a request is repeated after status 429, and the longest wait before a repetition.

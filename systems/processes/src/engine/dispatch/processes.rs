@@ -4,8 +4,8 @@ use nix::errno::Errno;
 use syscalls::Sysno::{self as S, *};
 
 use super::Handler;
-use crate::engine::Engine;
 use crate::engine::identity::{handle_credentials, handle_prctl};
+use crate::engine::{Action, Engine};
 
 #[rustfmt::skip]
 pub(super) const PASSTHROUGH_SYSCALLS: &[S] = &[

@@ -13,7 +13,6 @@ use std::time::Duration;
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::stat::{FileStat, fstat, stat};
-use nix::unistd::{Gid, Uid};
 use syscalls::Sysno as S;
 
 use super::inodes::Times;

@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use netsplit_core::plan::Plan;
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::recovery::periods::healed_periods;
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::{CLIENTS, CutKind, Step};

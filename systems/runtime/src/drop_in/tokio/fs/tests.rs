@@ -1,7 +1,7 @@
 //! Tests the effects of crashes and power loss on files. The example crate `tokio-libraries` compares the calls with tokio's.
 
 use std::collections::BTreeSet;
-use std::io::{self, ErrorKind, SeekFrom};
+use std::io::{self, SeekFrom};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -10,17 +10,8 @@ use tokio::io::{AsyncSeekExt, AsyncWriteExt};
 
 use crate::drop_in::tokio::fs::{self, File};
 use crate::drop_in::within;
-use crate::net::Net;
-use crate::net::conditions::LinkConditions;
-use crate::net::message_log::Recorder;
-use crate::node::Node;
 use crate::node::disk::{DiskFault, SimulatedDisk};
 use crate::test_cluster::standalone_node;
-
-fn node_with_kernel(disk: &SimulatedDisk) -> Node {
-    let links = LinkConditions::without_faults(1).with_kernels();
-    Node { net: Net::simulated("n1".into(), Recorder::default(), links), ..standalone_node("n1", disk) }
-}
 
 /// The contents that the file `state` can have after a fault.
 #[derive(Default)]
@@ -41,7 +32,7 @@ async fn outcomes(torn_permilles: &[u16], update: impl AsyncFn() -> io::Result<(
             let disk = SimulatedDisk::with_sync_latency(Duration::from_millis(1));
             disk.disk().replace("state", b"old").unwrap();
 
-            let mut update = Box::pin(within(node_with_kernel(&disk), async { update().await.unwrap() }));
+            let mut update = Box::pin(within(standalone_node("n1", &disk), async { update().await.unwrap() }));
             let mut is_finished = false;
             for _ in 0..poll_count {
                 is_finished = futures::poll!(&mut update).is_ready();
@@ -121,7 +112,7 @@ async fn a_started_call_finishes_although_its_caller_is_cancelled() {
             disk.disk().replace("state", b"old").unwrap();
             disk.disk().replace("source", b"new").unwrap();
 
-            let mut call = Box::pin(within(node_with_kernel(&disk), call()).fuse());
+            let mut call = Box::pin(within(standalone_node("n1", &disk), call()).fuse());
             for _ in 0..poll_count {
                 let _progress = futures::poll!(&mut call);
             }
@@ -139,7 +130,7 @@ fn the_end_of_the_process_interrupts_a_call() {
     disk.disk().replace("state", b"old").unwrap();
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
-    runtime.spawn(within(node_with_kernel(&disk), fs::write("state", "new")));
+    runtime.spawn(within(standalone_node("n1", &disk), fs::write("state", "new")));
     runtime.block_on(async { tokio::time::sleep(Duration::from_millis(1)).await });
     drop(runtime);
 
@@ -183,7 +174,7 @@ async fn a_failed_or_lying_sync_commits_no_rename() {
             fs::rename("a", "b").await?;
             File::open(".").await?.sync_all().await
         };
-        assert_eq!(within(node_with_kernel(&disk), rename).await.is_err(), sync_fails);
+        assert_eq!(within(standalone_node("n1", &disk), rename).await.is_err(), sync_fails);
         disk.lose_unsynced();
         assert_eq!(disk.files(), [("a".to_owned(), b"data".to_vec())]);
     }
