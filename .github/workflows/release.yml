@@ -1,4 +1,4 @@
-# Publishes prebuilt binaries. Pushing a tag such as v0.2.0 creates a release with an archive and a SHA-256 file for each platform.
+# Publishes prebuilt binaries. Pushing a tag such as v0.3.0 creates a release with an archive and a SHA-256 file for each platform.
 # The file names follow the convention of `cargo binstall`. Only the x86_64-unknown-linux-gnu archive has been tested.
 name: release
 
@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   check:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 240
     permissions:
       contents: read
@@ -27,7 +27,7 @@ jobs:
       - run: |
           rustup toolchain install 1.100.1 --profile minimal --component clippy,rustfmt,llvm-tools --no-self-update
           rustup default 1.100.1
-      # Ubuntu 24.04 denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
+      # Ubuntu denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/release
 
@@ -48,8 +48,8 @@ jobs:
       matrix:
         include:
           # Build in an older distribution than the runner's, so that the binary also runs with an older glibc.
-          - { runner: ubuntu-24.04, image: "rust:1-bookworm", tested: true }
-          - { runner: ubuntu-24.04-arm, image: "rust:1-bookworm", tested: false }
+          - { runner: ubuntu-26.04, image: "rust:1-bookworm", tested: true }
+          - { runner: ubuntu-26.04-arm, image: "rust:1-bookworm", tested: false }
           - { runner: macos-latest, tested: false }
     runs-on: ${{ matrix.runner }}
     continue-on-error: ${{ !matrix.tested }}

@@ -19,7 +19,7 @@ permissions:
 jobs:
   regressions:
     if: github.event_name == 'pull_request'
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       - id: netsplit
         run: echo "revision=$(sh .ci/netsplit revision)" >> "$GITHUB_OUTPUT"
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: .netsplit/tools
           key: netsplit-${{ runner.arch }}-${{ steps.netsplit.outputs.revision }}
@@ -42,7 +42,7 @@ jobs:
 
   shard:
     if: github.event_name != 'pull_request'
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
@@ -54,7 +54,7 @@ jobs:
           persist-credentials: false
       - id: netsplit
         run: echo "revision=$(sh .ci/netsplit revision)" >> "$GITHUB_OUTPUT"
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: .netsplit/tools
           key: netsplit-${{ runner.arch }}-${{ steps.netsplit.outputs.revision }}
@@ -71,7 +71,7 @@ jobs:
   merge:
     if: ${{ !cancelled() && github.event_name != 'pull_request' }}
     needs: shard
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 120
     permissions:
       contents: read
@@ -84,7 +84,7 @@ jobs:
           fetch-depth: 100
       - id: netsplit
         run: echo "revision=$(sh .ci/netsplit revision)" >> "$GITHUB_OUTPUT"
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: .netsplit/tools
           key: netsplit-${{ runner.arch }}-${{ steps.netsplit.outputs.revision }}

@@ -24,7 +24,7 @@ jobs:
           # Lets the summary list the commits since the previous night.
           fetch-depth: 100
       # Commit Cargo.lock, which pins netsplit's revision.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cargo/git

@@ -1,5 +1,5 @@
 # The image of the nightly campaign: netsplit, your project and its servers. The build context is your repository.
-FROM rust:1.100-bookworm AS netsplit
+FROM rust:1.100-trixie AS netsplit
 ARG NETSPLIT_URL
 ARG NETSPLIT_REVISION
 WORKDIR /netsplit
@@ -7,7 +7,7 @@ RUN git clone "${NETSPLIT_URL:?}" . && git checkout "${NETSPLIT_REVISION:?}" \
     && rustup component add llvm-tools \
     && tar -xzf "/opt/$(.ci/archive /opt)" -C /opt --strip-components=1
 
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 # Replace python3 with the runtimes and servers that your config starts. netsplit uses Git to record the commit.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends git python3 \
