@@ -39,7 +39,8 @@ impl Links {
         Links { base_latencies_ms, partition_states: BTreeMap::new(), extra_delays_ms: BTreeMap::new() }
     }
 
-    /// Updates the link between `host_a` and `host_b` to match `state`.    pub(super) fn apply_state(&mut self, sim: &Sim<'_>, state: &FaultState, host_a: &str, host_b: &str) {
+    /// Updates the link between `host_a` and `host_b` to match `state`.
+    pub(super) fn apply_state(&mut self, sim: &Sim<'_>, state: &FaultState, host_a: &str, host_b: &str) {
         let link = link_key(host_a, host_b);
         let partition_state = state.partition_state(&link.0, &link.1);
         let previous_state = self.partition_states.insert(link.clone(), partition_state).unwrap_or_default();

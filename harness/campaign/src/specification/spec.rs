@@ -27,7 +27,7 @@ pub(crate) const DEFAULT_NAME: &str = "campaign";
 
 /// The netsplit versions that generate the same plans from a seed as this version. Their campaigns can be resumed and
 /// merged.
-const COMPATIBLE_VERSIONS: [&str; 2] = ["0.1.0", env!("CARGO_PKG_VERSION")];
+const COMPATIBLE_VERSIONS: [&str; 3] = ["0.1.0", "0.2.0", env!("CARGO_PKG_VERSION")];
 
 /// The number of operations on the cheapest example system, `ping-pong`, that cost as much as ten canary runs.
 const OPERATIONS_PER_CANARY_RUN: u64 = 1000;
