@@ -79,11 +79,6 @@ impl Fault {
         Fault::Stop { hosts, grace_ms: None, version: None, new_address: false }
     }
 
-    /// Returns `true` if only real programs can have this fault.
-    pub fn needs_programs(&self) -> bool {
-        Family::PROGRAM_ONLY.contains(&self.typed_family())
-    }
-
     /// Returns `true` if the fault acts on a program or on one of its connections, instead of a machine or a link.
     #[doc(hidden)]
     pub fn acts_on_program(&self) -> bool {

@@ -133,12 +133,6 @@ impl Format {
             Format::AwditTest => "awdit-test",
         }
     }
-
-    /// Returns whether this is one of netsplit's native formats. Native formats are linted strictly, except for CSV
-    /// files with a third-party header.
-    pub fn is_native(self) -> bool {
-        matches!(self, Format::Jsonl | Format::Csv)
-    }
 }
 
 impl fmt::Display for Format {

@@ -146,14 +146,6 @@ fn marker_hint(word: &Value) -> String {
     })
 }
 
-/// Returns a message for each assumption that is made when `history` is checked against `model` with the initial value
-/// `init`, whatever the verdict is.
-pub fn assumption_warnings(model: &str, init: Option<&str>, history: &History) -> Vec<String> {
-    let no_verdict = Verdict::vacuous("the history was not checked");
-    let assumptions = Interpretation::new(model, init, history).assumptions(&no_verdict, Options::default());
-    assumptions.iter().map(ToString::to_string).collect()
-}
-
 /// Returns the assumptions that the model's checker makes.
 pub(super) fn about_model(interpretation: &Interpretation<'_>) -> Vec<Assumption> {
     let Interpretation { model, init, .. } = *interpretation;

@@ -16,7 +16,6 @@ mod tuples;
 mod unreadable;
 mod vacuity;
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 #[doc(hidden)]
@@ -38,7 +37,7 @@ use crate::verdict::catch_panic;
 use crate::{Checker, Event, History, Value, Verdict};
 
 #[doc(hidden)]
-pub use assumptions::{Assumption, assumption_warnings};
+pub use assumptions::Assumption;
 #[doc(hidden)]
 pub use interpretation::Interpretation;
 pub use tuples::splits_by_key;
@@ -152,17 +151,6 @@ fn check(model: &str, init: Option<&str>, history: &History, options: Options) -
     let checker = build_checker(model, init, options)?;
     let verdict = catch_panic(|| checker.check(history));
     Ok(Judgement { verdict: downgrade_if_rounded(verdict, history), levels: BTreeMap::new(), proven: BTreeMap::new() })
-}
-
-/// Returns the history as the checker for `model` sees it. Operations are renamed to the model's names, and
-/// `[key value]` tuples are split if [`splits_by_key`] returns `true`.
-pub fn normalize_for_model<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
-    let history = inference::normalize_op_names(model, history);
-    if !splits_by_key(model, &history) {
-        return history;
-    }
-    let tuple_history = history.into_owned();
-    Cow::Owned(tuples::split(tuple_history))
 }
 
 /// Downgrades an invalid verdict to unknown if a spreadsheet rounded a value. Rounding can make different values equal

@@ -167,10 +167,10 @@ fn registers_in_transactions_start_with_the_stated_initial_value() {
     };
     let read_txn = "0 invoke txn [[r x nil]]\n0 ok txn [[r x 7]]\n";
     assert!(is_invalid("rw-register", Some("nil"), read_txn));
-    assert!(
-        assumption_warnings("rw-register", None, &parse_history(read_txn))[0]
-            .contains("assumed to be the initial value")
-    );
+    let no_verdict = Verdict::vacuous("the history was not checked");
+    let assumptions =
+        Interpretation::new("rw-register", None, &parse_history(read_txn)).assumptions(&no_verdict, Options::default());
+    assert!(assumptions[0].to_string().contains("assumed to be the initial value"));
     for level in isolation_levels("rw-register") {
         let model = format!("rw-register/{level}");
         assert!(is_invalid(&model, None, read_txn) && is_invalid(&model, Some("0"), read_txn), "{model}");

@@ -130,12 +130,6 @@ pub fn cas_register() -> Linearizable<RegisterSpec> {
     register()
 }
 
-/// Returns a checker for a name that is granted to the first client that claims it. The operations are `claim` and
-/// `read`.
-pub fn claim() -> Linearizable<RegisterSpec> {
-    register()
-}
-
 fn boxed_checker<S: Specification<Model: 'static> + 'static>(specification: S, options: Options) -> Box<dyn Checker> {
     Box::new(Linearizable::new(specification).limits(options.limits).engine(options.engine))
 }

@@ -53,7 +53,7 @@ use crate::limits::Budget;
 use crate::models::{Calls, KnownObject, Specification, Undecodable};
 use crate::{Cause, Checker, CompactHistory, Evidence, History, Operation, Verdict};
 
-pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, claim, register};
+pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, register};
 pub(crate) use by_name::{parse_initial, split_map};
 
 use crate::limits::Limits;

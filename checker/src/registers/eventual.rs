@@ -8,7 +8,6 @@
 //! was written after the delete completed.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use crate::collect_map::CollectMap;
 use crate::data::DataType;
@@ -16,7 +15,7 @@ use crate::finding::Finding;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::models::RegisterSpec;
 use crate::registers::access::{Access, decode_accesses};
-use crate::{Checker, Evidence, History, Linearizable, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Linearizable, Value, Verdict};
 
 /// The maximum number of impossible responses that are reported.
 const MAX_REPORTED_RESPONSES: usize = 8;
@@ -33,27 +32,7 @@ pub struct Eventual {
     pub ephemeral: bool,
 }
 
-impl Eventual {
-    /// Returns the time from `healed_at` to the completion of the last read that did not return its key's final value.
-    ///
-    /// Returns `None` if the history is not valid, or if nothing was read after the quiet period.
-    pub fn convergence_time(&self, history: &History, healed_at: Duration) -> Option<Duration> {
-        if self.check(history) != Verdict::VALID {
-            return None;
-        }
-        let operations = history.operations().ok()?;
-        let mut final_values: BTreeMap<&Value, &Value> = BTreeMap::new();
-        let mut converged_at = healed_at;
-        for operation in operations.iter().rev().filter(|operation| operation.f() == "read") {
-            let (Outcome::Ok(response), Some(event)) = (operation.outcome(), operation.completion) else { continue };
-            let response = response.as_refused().unwrap_or(response);
-            if *final_values.entry(&event.key).or_insert(response) != response {
-                converged_at = converged_at.max(event.time);
-            }
-        }
-        Some(converged_at.saturating_sub(healed_at))
-    }
-}
+impl Eventual {}
 
 impl Checker for Eventual {
     fn name(&self) -> &'static str {
@@ -334,12 +313,5 @@ mod tests {
         let concurrent_write = "3@c invoke read\n2@a invoke write 2\n2@a ok write 2\n3@c ok read 1";
         assert_eq!(check(concurrent_write), "valid", "the value was overwritten concurrently");
         assert_eq!(check("3@c invoke read\n3@c ok read 2\n2@a invoke write 2\n2@a ok write 2"), "thin-air-read");
-    }
-
-    #[test]
-    fn convergence_time_ends_at_the_last_stale_read() {
-        let history = parse_history(&format!("{WRITES}2@a invoke read\n2@a ok read 2"));
-        let checker = Eventual { settled_from: 6, ..Eventual::default() };
-        assert_eq!(checker.convergence_time(&history, Duration::from_millis(3)), Some(Duration::from_millis(2)));
     }
 }

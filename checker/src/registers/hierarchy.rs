@@ -37,16 +37,11 @@ pub struct ModelVerdicts {
     pub rungs: Vec<ModelVerdict>,
 }
 
-/// Checks a history of initially empty registers against every model in the hierarchy.
-///
-/// `limits` applies to each model separately. The search for a sequential order is often infeasible, so it is also
-/// capped at that checker's default state and memory limits.
-pub fn check_all_models(history: &History, limits: &Limits) -> ModelVerdicts {
-    ModelVerdicts::from_history(history, &Value::Nil, limits)
-}
-
 impl ModelVerdicts {
-    /// Like [`check_all_models`], but for registers that start with `initial`.
+    /// Checks a history of registers that start with `initial` against every model in the hierarchy.
+    ///
+    /// `limits` applies to each model separately. The search for a sequential order is often infeasible, so it is also
+    /// capped at that checker's default state and memory limits.
     pub fn from_history(history: &History, initial: &Value, limits: &Limits) -> ModelVerdicts {
         let run_checker = |checker: &dyn Checker| ModelVerdict {
             model: checker.name().to_owned(),
@@ -131,7 +126,7 @@ mod tests {
     use crate::history::random;
 
     fn check_models(operations: &str, limits: &Limits) -> ModelVerdicts {
-        check_all_models(&parse_history(&expand_register_ops(operations)), limits)
+        ModelVerdicts::from_history(&parse_history(&expand_register_ops(operations)), &Value::Nil, limits)
     }
 
     fn strongest_model_of(operations: &str) -> Option<String> {
@@ -195,7 +190,7 @@ mod tests {
                 standalone_invalid[2] || standalone_invalid[3..].iter().all(|is_invalid| !is_invalid),
                 "seed {seed}: causal, {standalone_invalid:?}"
             );
-            let verdicts = check_all_models(&history, &Limits::default());
+            let verdicts = ModelVerdicts::from_history(&history, &Value::Nil, &Limits::default());
             for (model_verdict, (standalone_invalid, violation_count)) in
                 verdicts.rungs.iter().zip(standalone_invalid.into_iter().zip(&mut violation_counts))
             {

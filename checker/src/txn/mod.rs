@@ -4,7 +4,7 @@
 //! [`definitions`] has a table of what each level forbids, with sources.
 //!
 //! [`ListAppend`] and [`RwRegister`] build a dependency graph of the transactions and search it for cycles.
-//! [`check_session_levels`] decides which levels sessions of reads and writes satisfy when no real-time information is
+//! [`levels_up_to`] decides which levels sessions of reads and writes satisfy when no real-time information is
 //! available. [`bank`], [`swap`], [`long_fork`] and [`causal_reverse`] each detect one anomaly, in a workload designed
 //! to expose it.
 
@@ -58,5 +58,6 @@ pub use analysis::Analysis;
 pub use append::{ListAppend, analyze as analyze_list_append};
 pub use model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
 pub use register::{Assumptions, RwRegister, UnwrittenValuePolicy, analyze as analyze_rw_register};
-pub use register_levels::check_register_levels;
-pub use session::{SESSION_LEVELS, check_session_levels, levels_up_to};
+#[cfg(test)]
+use register_levels::check_register_levels;
+pub use session::{SESSION_LEVELS, levels_up_to};

@@ -464,7 +464,7 @@ fn damaged_registers_match_brute_force() {
 
         let is_satisfied =
             is_serializable(&txns, DataType::Registers, OrderConstraint::SessionOrder, &State::default(), 0);
-        let verdict = &check_session_levels(&history)[&Model::Serializable];
+        let verdict = &levels_up_to(&history, Model::Serializable)[&Model::Serializable];
         assert!(
             has_duplicate_write(&txns) || verdict.is_invalid() != is_satisfied,
             "seed {seed}, sessions: {verdict:?}\n{txns:?}"
@@ -564,7 +564,7 @@ fn session_levels_match_brute_force() {
     let mut verdict_counts = [[0_u64; 2]; SESSION_LEVELS.len()];
     for seed in seeds() {
         let txns = generate_txns(seed, DataType::Registers);
-        let verdicts = check_session_levels(&build_history(&txns, DataType::Registers));
+        let verdicts = levels_up_to(&build_history(&txns, DataType::Registers), Model::Serializable);
         for (index, level) in SESSION_LEVELS.into_iter().enumerate() {
             let is_satisfied = match level {
                 Model::Serializable => {

@@ -49,7 +49,8 @@ impl Assumptions {
         unwritten: UnwrittenValuePolicy::Garbage,
     };
     /// No assumptions.
-    pub const NONE: Assumptions = Assumptions {
+    #[cfg(test)]
+    pub(crate) const NONE: Assumptions = Assumptions {
         wfr_keys: false,
         sequential_keys: false,
         linearizable_keys: false,

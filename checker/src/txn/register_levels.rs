@@ -15,15 +15,9 @@ use super::register::{Assumptions, UnwrittenValuePolicy, Writes, analyze};
 use crate::collect_map::CollectMap;
 use crate::{History, Value, Verdict};
 
-/// Returns a verdict for every level.
-///
-/// If `is_level_named` is set, the user requested a specific level. Each level is then checked using only the per-key
-/// assumptions that it implies, and is valid only if it is proven. Otherwise the verdicts follow published conventions:
-/// a level is valid if no inferred dependency contradicts it and no search decides it.
-///
-/// With a named level, every key starts empty and a read of a value that was never written violates all levels. Without
-/// one, such a value may be the key's initial value (see [`UnwrittenValuePolicy::Initial`]).
-pub fn check_register_levels(history: &History, is_level_named: bool) -> BTreeMap<Model, Verdict> {
+/// Returns the verdicts under the rule for unwritten values that `netsplit check` uses by default.
+#[cfg(test)]
+pub(crate) fn check_register_levels(history: &History, is_level_named: bool) -> BTreeMap<Model, Verdict> {
     levels_with_unwritten_policy(
         history,
         is_level_named,
@@ -31,7 +25,13 @@ pub fn check_register_levels(history: &History, is_level_named: bool) -> BTreeMa
     )
 }
 
-/// Like [`check_register_levels`], with an explicit rule for values that were read but never written.
+/// Returns a verdict for every level.
+///
+/// If `is_level_named` is set, the user requested a specific level. Each level is then checked using only the per-key
+/// assumptions that it implies, and is valid only if it is proven. Otherwise the verdicts follow published conventions:
+/// a level is valid if no inferred dependency contradicts it and no search decides it.
+///
+/// `unwritten_policy` is the rule for values that were read but never written.
 pub(crate) fn levels_with_unwritten_policy(
     history: &History,
     is_level_named: bool,

@@ -18,7 +18,7 @@ use super::versions::external_accesses;
 use crate::collect_map::CollectMap;
 use crate::{Evidence, History, Value, Verdict};
 
-/// The levels that [`check_session_levels`] decides, from weakest to strongest.
+/// The levels that [`levels_up_to`] decides, from weakest to strongest.
 pub const SESSION_LEVELS: [Model; 5] =
     [Model::ReadCommitted, Model::ReadAtomic, Model::Causal, Model::SnapshotIsolation, Model::Serializable];
 
@@ -47,17 +47,12 @@ pub(crate) struct Sessions {
     pub(crate) txns_by_session: Vec<Vec<u32>>,
 }
 
-/// Decides each of [`SESSION_LEVELS`] for `history`. Each process is treated as a session, and only the order within a
-/// session matters.
-pub fn check_session_levels(history: &History) -> BTreeMap<Model, Verdict> {
-    levels_up_to(history, Model::Serializable)
-}
-
 /// The maximum number of transactions for which levels stronger than the requested level are also checked. Those levels
 /// may need a search.
 const MAX_TXNS_FOR_ALL_LEVELS: usize = 200;
 
-/// Like [`check_session_levels`], but stops at `strongest` unless the history is small.
+/// Decides [`SESSION_LEVELS`] for `history`, but stops at `strongest` unless the history is small. Each process is
+/// treated as a session, and only the order within a session matters.
 pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verdict> {
     match Txns::decode(history, "w") {
         Ok(txns) => check_levels(&txns, strongest),

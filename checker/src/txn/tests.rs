@@ -282,7 +282,7 @@ fn registers_read_in_a_cycle_are_g1c() {
 }
 
 fn satisfied_levels(history: &str) -> Vec<&'static str> {
-    let levels = check_session_levels(&self::history(history));
+    let levels = levels_up_to(&self::history(history), Model::Serializable);
     SESSION_LEVELS.iter().filter(|level| levels[level] == crate::Verdict::VALID).map(|level| level.name()).collect()
 }
 

@@ -177,10 +177,13 @@ fn fast_path_matches_general_path_on_event_histories() {
             let general_result = judge::judge(model, init, &imported.history, Options::default());
             assert_eq!(Ok(&fast_result), general_result.as_ref(), "seed {seed}: {model}\n{text}");
             if model.ends_with("register") {
+                let no_verdict = netsplit_checker::Verdict::vacuous("the history was not checked");
+                let assumptions = judge::Interpretation::new(model, init, &imported.history)
+                    .assumptions(&no_verdict, Options::default());
                 let remarks = Vec::from_iter(compact::assumption_warning(model, init, &compact_history));
                 assert_eq!(
                     remarks,
-                    judge::assumption_warnings(model, init, &imported.history),
+                    Vec::from_iter(assumptions.iter().map(ToString::to_string)),
                     "seed {seed}: {model}\n{text}"
                 );
             }

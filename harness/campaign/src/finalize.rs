@@ -216,7 +216,7 @@ fn write_summaries(
     assessments: &Assessments,
 ) -> Result<()> {
     let issues_dir = dir.join("issues");
-    for (issue, number) in github::issues_with_triggers(outcome, triggers, usize::MAX).iter().zip(1..) {
+    for (issue, number) in github::issues(outcome, triggers, usize::MAX).iter().zip(1..) {
         directory::create_dir(&issues_dir)?;
         write_atomic(&issues_dir, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
     }

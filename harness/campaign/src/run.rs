@@ -29,28 +29,6 @@ use crate::specification::tasks::Task;
 use crate::{CampaignError, Result, capsule, untrusted};
 
 /// A campaign's configuration and output directory.
-///
-/// ```no_run
-/// use netsplit_core::registry::Registry;
-/// use netsplit_campaign::specification::options::CampaignOptions;
-/// use netsplit_campaign::run::Campaign;
-/// use netsplit_campaign::CampaignError;
-/// use netsplit_campaign::execution::{directory, serve};
-/// use netsplit_campaign::specification::{shard::Shard, spec::Spec};
-/// use netsplit_campaign::jobs::Jobs;
-///
-/// fn main() -> Result<(), CampaignError> {
-///     let registry = Registry::builtin();
-///     serve::serve_if_worker(&registry);
-///     let options = CampaignOptions { systems: vec!["raft".into()], ..CampaignOptions::default() };
-///     let (spec, _skipped) = Spec::from_options(options, Shard::default(), &registry)?;
-///     let folder = directory::default_dir(&spec);
-///     let campaign = Campaign { folder, spec, regressions: None, accepted: Vec::new(), resume: false };
-///     let outcome = campaign.run(&Jobs::quiet(), &mut |_| ())?;
-///     println!("{}: {} findings", outcome.verdict, outcome.findings.len());
-///     Ok(())
-/// }
-/// ```
 #[derive(Clone, Debug)]
 pub struct Campaign {
     /// Specifies the runs to execute.
@@ -95,33 +73,8 @@ impl Campaign {
     /// Runs the whole campaign and returns its results.
     ///
     /// The runs execute in worker processes, which are new instances of the current executable. Its `main` function
-    /// must therefore be `netsplit::main`, or start by calling [`crate::execution::serve::serve_if_worker`].
-    pub fn run(&self, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome> {
-        self.run_with_baseline(None, jobs, on_event)
-    }
-
-    /// Like [`Self::run`], but reports the changes since the campaign in the directory `baseline`. If `baseline` is
-    /// `None`, compares with the previous campaign in the same location.
-    pub fn run_with_baseline(
-        &self,
-        baseline: Option<&Path>,
-        jobs: &Jobs<'_>,
-        on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<Outcome> {
-        self.run_with_options(
-            &RunOptions { baseline: baseline.map(Path::to_owned), ..RunOptions::default() },
-            jobs,
-            on_event,
-        )
-    }
-
-    /// Like [`Self::run`], but with further options.
-    pub fn run_with_options(
-        &self,
-        options: &RunOptions,
-        jobs: &Jobs<'_>,
-        on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<Outcome> {
+    /// must therefore be `netsplit::main`.
+    pub fn run(&self, options: &RunOptions, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome> {
         let Campaign { spec, folder: dir, .. } = self;
         let baseline = options.baseline.as_deref().map(EarlierCampaign::read_baseline).transpose()?;
         let clock = BudgetClock::new(spec);

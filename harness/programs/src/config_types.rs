@@ -26,7 +26,7 @@ pub(crate) use netsplit_core::config::request::{ProtocolCall, Request, VALUE_PLA
 pub(crate) use netsplit_core::config::request_config::{Login, Matchers, RequestOptions};
 pub(crate) use netsplit_core::config::template::{NodeContext, RequestContext, Template, is_placeholder_name};
 pub(crate) use netsplit_core::config::{
-    Behavior, ClientVersion, ConsistencyGuarantee, ExtraNodes, MAX_NODES, Mounts, NodeOverride, PROGRAMS_FORMAT,
-    ProgramCluster, ProgramDigests, ProgramsNotAllowedError, file_digest, find_installed_program, list_recursively,
+    Behavior, ClientVersion, ConsistencyGuarantee, ExtraNodes, MAX_NODES, Mounts, NodeOverride, ProgramCluster,
+    ProgramDigests, ProgramsNotAllowedError, file_digest, find_installed_program, list_recursively,
 };
 pub(crate) use netsplit_core::recording::action_record::{ActionRecord, MAX_EXCERPT_CHARS, PlannedAction};

@@ -85,8 +85,8 @@ impl<'a> Report<'a> {
 
     /// Returns the HTML and Markdown reports to be stored in `directory`. `frequency_command` is the command that
     /// measured the frequency.
-    #[doc(hidden)]
-    pub fn files(&self, directory: &Path, frequency_command: Option<&str>) -> (String, String) {
+    #[cfg(test)]
+    pub(crate) fn files(&self, directory: &Path, frequency_command: Option<&str>) -> (String, String) {
         let mut context = self.context_with_capsule();
         (context.directory, context.frequency_command) = (Some(directory), frequency_command);
         (page::html(&context), markdown::render(&context))

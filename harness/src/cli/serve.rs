@@ -126,16 +126,8 @@ fn run_single_node(
         ));
     }
     let dir = host_data_dir(arguments.data.as_deref().expect("--node requires --data"), system, name);
-    node::run_from_registry(
-        registry,
-        system,
-        name,
-        layout,
-        &arguments.cookie,
-        &dir,
-        stop::wait_for_shutdown(arguments.until_eof),
-    )
-    .map_err(|error| CliError::internal(format!("{name} stopped: {error}")))?;
+    node::run(registry, system, name, layout, &arguments.cookie, &dir, stop::wait_for_shutdown(arguments.until_eof))
+        .map_err(|error| CliError::internal(format!("{name} stopped: {error}")))?;
     Ok(0)
 }
 

@@ -42,20 +42,8 @@ pub enum NodeError {
 }
 
 /// Runs the node `name` until `stop` completes, and stores its files in `dir`. A panic in any of the node's tasks stops
-/// the node.
-pub fn run(
-    system: &System,
-    name: &Arc<str>,
-    layout: &Layout,
-    cookie: &str,
-    dir: &Path,
-    stop: impl Future<Output = ()>,
-) -> Result<(), NodeError> {
-    run_from_registry(&Registry::builtin(), system, name, layout, cookie, dir, stop)
-}
-
-/// Like [`run`], for a system whose parameters `registry` declares.
-pub(crate) fn run_from_registry(
+/// the node. `registry` declares the parameters of the system.
+pub(crate) fn run(
     registry: &Registry,
     system: &System,
     name: &Arc<str>,

@@ -8,7 +8,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_runtime::redis::AppendFsync;
-use netsplit_runtime::system::FsyncPolicy;
 use redis::{Client, Connection, ConnectionAddr, IntoConnectionInfo, RedisResult};
 
 /// The timeout for connecting to a Redis server and for each of its responses.
@@ -90,12 +89,7 @@ fn check_version(info: &str) -> Result<(), String> {
 
 /// Checks that the Redis server responds. Returns a warning if the server reports persistence settings that are weaker
 /// than `required_fsync`.
-pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<String>, RedisSetupError> {
-    probe_for(address, required_fsync.into())
-}
-
-/// Like [`probe`], for any value of `appendfsync`.
-pub(crate) fn probe_for(address: SocketAddr, required_fsync: AppendFsync) -> Result<Option<String>, RedisSetupError> {
+pub(crate) fn probe(address: SocketAddr, required_fsync: AppendFsync) -> Result<Option<String>, RedisSetupError> {
     let url = format!("redis://{address}");
     let query_config = || -> RedisResult<Option<BTreeMap<String, String>>> {
         let mut connection = connect(address)?;
@@ -126,12 +120,7 @@ pub(crate) fn probe_for(address: SocketAddr, required_fsync: AppendFsync) -> Res
 }
 
 /// Returns the command-line arguments for a private `redis-server` that stores its files in `dir`.
-pub fn server_args(port: u16, dir: &Path, fsync: FsyncPolicy) -> Vec<OsString> {
-    server_args_for(port, dir, fsync.into())
-}
-
-/// Like [`server_args`], for any value of `appendfsync`.
-pub(crate) fn server_args_for(port: u16, dir: &Path, fsync: AppendFsync) -> Vec<OsString> {
+pub(crate) fn server_args(port: u16, dir: &Path, fsync: AppendFsync) -> Vec<OsString> {
     let port = port.to_string();
     let mut arguments: Vec<OsString> =
         ["--port", &port, "--bind", "127.0.0.1", "--daemonize", "no"].map(Into::into).into();
@@ -139,11 +128,6 @@ pub(crate) fn server_args_for(port: u16, dir: &Path, fsync: AppendFsync) -> Vec<
     arguments.extend(["--loglevel", "warning", "--dir"].map(Into::into));
     arguments.push(dir.into());
     arguments
-}
-
-/// Returns the value of Redis's `appendfsync` setting for `fsync`.
-pub fn appendfsync_value(fsync: FsyncPolicy) -> &'static str {
-    AppendFsync::from(fsync).as_str()
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::redis::EmbeddedRedis;
+use netsplit_runtime::redis::aof::TornTransactionPolicy;
 use netsplit_runtime::redis::host;
 use netsplit_systems::net::Net;
 use netsplit_systems::net::conditions::LinkConditions;
@@ -116,7 +117,7 @@ fn start_redis(sim: &mut Sim<'_>, system: &System, link_conditions: &LinkConditi
     let (net, disk) = (Net::simulated(REDIS_HOST.into(), Recorder::default(), link_conditions.clone()), disk.clone());
     sim.host(REDIS_HOST, move || {
         let (net, disk) = (net.clone(), disk.clone());
-        async move { host::serve(net, EmbeddedRedis::load(disk.disk())?, fsync).await }
+        async move { host::serve(net, EmbeddedRedis::load(disk.disk(), TornTransactionPolicy::CutOff)?, fsync).await }
     });
 }
 

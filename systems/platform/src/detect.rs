@@ -39,11 +39,6 @@ impl Platform {
         *CURRENT
     }
 
-    /// Returns the emulator that runs this process, if there is one.
-    pub fn emulator(self) -> Option<Emulator> {
-        self.emulator
-    }
-
     /// Returns whether an `Engine` can be created. Starting a program can still fail with
     /// [`Error::TracingForbidden`](crate::Error::TracingForbidden).
     pub fn supports_engine(self) -> bool {

@@ -50,7 +50,6 @@ pub const MAILBOX: System = System {
                     connection.",
         failures: &[FailureMode {
             anomalies: &["reordered"],
-            steps: &[],
             remedy: "Add sequence numbers, and make the receiver deliver messages in sequence.",
             variant: None,
             cost: "A lost message must be retransmitted, and it blocks all later messages until it arrives.",

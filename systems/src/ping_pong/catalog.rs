@@ -21,7 +21,6 @@ pub const PING_PONG: System = System {
                     grow-only counter. Counts are exchanged again whenever a node starts or reconnects.",
         failures: &[FailureMode {
             anomalies: &["below-lower-bound", "went-back"],
-            steps: &[],
             remedy: "Fetch the producer's count during every read.",
             variant: None,
             cost: "A round trip per read, and no response while the producer is unreachable.",

@@ -14,5 +14,5 @@ pub(crate) const fn fixed_in(
     remedy: &'static str,
     cost: &'static str,
 ) -> description::FailureMode {
-    description::FailureMode { anomalies, steps: &[], remedy, variant: Some(variant), cost }
+    description::FailureMode { anomalies, remedy, variant: Some(variant), cost }
 }

@@ -9,8 +9,6 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-use netsplit_core::judge::scenario_coverage::RunCoverage;
-
 use super::record::{AssessedRecord, RunRecord};
 use crate::specification::run_order::RunOrder;
 use crate::specification::spec::Spec;
@@ -60,17 +58,16 @@ impl Journal {
         Ok(Journal { file })
     }
 
-    /// Reopens a journal for appending, and removes an incomplete last line.
-    ///
-    /// Returns the journal, the number of runs in it, and the lowest run number that may be missing. Fails if a
-    /// complete line is not a run of this campaign.
-    pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64)> {
+    /// Reopens a journal. Also returns the number of runs in it, and the lowest run number that may be missing.
+    #[cfg(test)]
+    pub(crate) fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64)> {
         let OpenJournal { journal, completed_runs, completed_canary_runs, remaining } = Journal::reopen(path, spec)?;
         let next_canary_run = remaining.canary.into_iter().find(|number| spec.shard.owns(*number));
         Ok((journal, completed_runs + completed_canary_runs, next_canary_run.unwrap_or(remaining.scenarios.start)))
     }
 
-    /// Like [`Self::resume`], but counts the canary separately.
+    /// Reopens a journal for appending, and removes an incomplete last line. Fails if a complete line is not a run of
+    /// this campaign.
     pub(crate) fn reopen(path: &Path, spec: &Spec) -> Result<OpenJournal> {
         let io_error = |error| JournalError::Io(path.into(), error);
         let mut remaining = RunOrder::new(spec);
@@ -97,15 +94,17 @@ impl Journal {
         Ok(OpenJournal { journal: Journal { file }, completed_runs, completed_canary_runs, remaining })
     }
 
-    /// Appends a run's record with a single write.
-    pub fn append(&mut self, record: &RunRecord) -> io::Result<()> {
+    /// Appends a record without an assessment.
+    #[cfg(test)]
+    pub(crate) fn append(&mut self, record: &RunRecord) -> io::Result<()> {
         self.append_assessed(&AssessedRecord {
             record: record.clone(),
             assessment: None,
-            coverage: RunCoverage::default(),
+            coverage: netsplit_core::judge::scenario_coverage::RunCoverage::default(),
         })
     }
 
+    /// Appends a run's record with a single write.
     pub(crate) fn append_assessed(&mut self, record: &AssessedRecord) -> io::Result<()> {
         self.file.write_all(encode_line(record).as_bytes())
     }

@@ -32,11 +32,6 @@ impl Pool<'_> {
 
     /// Executes a run, and repeats it in a new process if the task includes a determinism check. Returns `None` if the
     /// pool was stopped.
-    pub fn execute(&self, task: &Task) -> Option<RunRecord> {
-        self.execute_and_assess(task).map(|entry| entry.record)
-    }
-
-    /// Like [`Pool::execute`], but includes the assessment.
     pub(crate) fn execute_and_assess(&self, task: &Task) -> Option<AssessedRecord> {
         let mut entry = self.run(task, false)?;
         if let RunOutcome::Judged(summary) = &mut entry.record.ended

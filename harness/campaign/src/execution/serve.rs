@@ -10,7 +10,6 @@ use netsplit_core::judge::scenario_coverage::RunCoverage;
 use super::clock::now;
 use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
-use super::worker::WORKER_SUBCOMMAND;
 use crate::config::ProgramCluster;
 use crate::judge::Signature;
 use crate::pipeline::Trial;
@@ -24,17 +23,6 @@ use crate::specification::spec::RunParams;
 /// The result of a request. The parent process receives the error as a message.
 type RequestResult<T> = Result<T, Box<dyn std::error::Error>>;
 use crate::{capsule, counterexamples, regressions};
-
-/// If a campaign started this process as a worker, serves the campaign's requests and never returns. Otherwise does
-/// nothing.
-///
-/// A campaign starts its workers by running the current executable again. A program that runs a campaign without
-/// `netsplit::main` must therefore call this function first in its own `main`.
-pub fn serve_if_worker(registry: &Registry) {
-    if std::env::args().nth(1).is_some_and(|first_arg| first_arg == WORKER_SUBCOMMAND) {
-        serve(registry);
-    }
-}
 
 /// Serves requests until standard input closes, then exits even if a run is in progress.
 pub fn serve(registry: &Registry) -> ! {

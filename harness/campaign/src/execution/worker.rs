@@ -90,11 +90,6 @@ impl Worker {
 
     /// Sends a request and waits for the response. Each heartbeat resets the timeout. Kills the worker if `should_stop`
     /// returns `true` or a limit is exceeded.
-    pub fn send(&mut self, request: &Request, should_stop: &dyn Fn() -> bool) -> Result<Reply, WorkerError> {
-        self.exchange(request, should_stop).map(|response| response.reply)
-    }
-
-    /// Like [`Worker::send`], but includes the assessment.
     pub(crate) fn exchange(
         &mut self,
         request: &Request,

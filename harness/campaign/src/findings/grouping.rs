@@ -140,17 +140,8 @@ impl SignatureGroup {
     }
 }
 
-/// Groups the runs in the journal at `journal_path` into findings.
-///
-/// `shrink` is called with batches of pending runs, and must return their findings in the same order.
-pub fn group_runs<E: From<JournalError>>(
-    journal_path: &Path,
-    shrink: impl FnMut(&[PendingFinding]) -> Result<Vec<Finding>, E>,
-) -> Result<Vec<Finding>, E> {
-    find_triggers(journal_path, &[], shrink)
-}
-
-/// Like [`group_runs`], but keeps apart the runs that `known_issues` do not cover.
+/// Groups the runs in the journal at `journal_path` into findings, and keeps apart the runs that `known_issues` do not
+/// cover. `shrink` is called with batches of pending runs, and must return their findings in the same order.
 pub(crate) fn find_triggers<E: From<JournalError>>(
     journal_path: &Path,
     known_issues: &[KnownIssue],

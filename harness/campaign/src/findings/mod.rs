@@ -29,5 +29,5 @@ pub mod triggers;
 pub(crate) mod verdict;
 
 pub use finding::{Finding, FirstRun};
+pub use grouping::PendingFinding;
 pub(crate) use grouping::{MAX_SHRUNK_SIGNATURES, find_triggers};
-pub use grouping::{PendingFinding, group_runs};

@@ -257,9 +257,4 @@ impl Outcome {
     pub fn warnings(&self) -> impl Iterator<Item = String> {
         self.regression_messages(RegressionStatus::Skipped).chain(self.guesses.iter().cloned())
     }
-
-    /// Serializes the results as the contents of `results.json`.
-    pub fn to_json(&self) -> String {
-        crate::untrusted::pretty_json(self)
-    }
 }

@@ -59,13 +59,9 @@ pub struct Issue {
     pub body: String,
 }
 
-/// Returns up to `max_issues` issues for the findings that are not known issues.
-pub fn issues(outcome: &Outcome, max_issues: usize) -> Vec<Issue> {
-    issues_with_triggers(outcome, &OtherTriggers::default(), max_issues)
-}
-
-/// Like [`issues`], but each issue also lists the other triggers of its finding.
-pub fn issues_with_triggers(outcome: &Outcome, triggers: &OtherTriggers, max_issues: usize) -> Vec<Issue> {
+/// Returns up to `max_issues` issues for the findings that are not known issues. Each issue lists the other triggers of
+/// its finding.
+pub fn issues(outcome: &Outcome, triggers: &OtherTriggers, max_issues: usize) -> Vec<Issue> {
     let make_issue = |finding: &Finding| {
         let (title, spec) = (issue_title(&finding.title()), &outcome.campaign);
         let finding_id = compute_finding_id(&issue_title(&finding.signature.to_string()));

@@ -19,11 +19,6 @@ use crate::specification::spec::Spec;
 use crate::untrusted::escape_for_file;
 
 /// Returns the contents of `junit.xml`.
-pub fn render_xml(outcome: &Outcome) -> String {
-    render(outcome, &Occurrences::default(), None)
-}
-
-/// Like [`render_xml`], but knows which scenarios have only known issues, and which were skipped.
 pub(crate) fn render(outcome: &Outcome, occurrences: &Occurrences, session: Option<&Session>) -> String {
     let mut suites: Vec<_> =
         outcome.systems().into_iter().map(|system| system_suite(outcome, system, occurrences)).collect();

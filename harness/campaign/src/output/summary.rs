@@ -189,10 +189,6 @@ pub(crate) fn history_table(outcome: &Outcome) -> Table {
 }
 
 /// Returns the contents of `summary.md`.
-pub fn render_markdown(outcome: &Outcome) -> String {
-    render(outcome, &OtherTriggers::default(), &Assessments::default())
-}
-
 pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &Assessments) -> String {
     let spec = &outcome.campaign;
     let name =

@@ -127,14 +127,9 @@ impl From<Range<u64>> for Seeds {
 }
 
 impl CampaignOptions {
-    /// Parses the text of a campaign file. The error includes the line number and the reason.
-    pub fn parse(text: &str) -> Result<CampaignOptions, String> {
-        toml::from_str(text).map_err(|error| format_toml_error(text, &error))
-    }
-
-    /// Like [`CampaignOptions::parse`], but the file can also have the key `model`, whose value is returned separately.
-    #[doc(hidden)]
-    pub fn parse_with_model(text: &str) -> Result<(CampaignOptions, Option<Model>), String> {
+    /// Parses the text of a campaign file, and returns the value of the key `model` separately. The error includes the
+    /// line number and the reason.
+    pub fn parse(text: &str) -> Result<(CampaignOptions, Option<Model>), String> {
         let describe = |error| format_toml_error(text, &error);
         let mut table = DeTable::parse(text).map_err(describe)?;
 
@@ -223,7 +218,7 @@ mod tests {
         };
         for (config_key, duration_key) in [("config", "duration"), ("cluster", "time-limit")] {
             let file_options = CampaignOptions::parse(&format!("{config_key} = 'a.toml'\n{duration_key} = '3s'"));
-            assert_eq!(file_options.as_ref(), Ok(&expected));
+            assert_eq!(file_options, Ok((expected.clone(), None)));
             let command = CampaignOptions::augment_args(clap::Command::new("campaign"));
             let arg_matches = command.try_get_matches_from(["campaign", &format!("--{duration_key}=3s")]);
             assert_eq!(

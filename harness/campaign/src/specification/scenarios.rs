@@ -33,13 +33,9 @@ pub struct SelectedScenarios {
 }
 
 impl ScenarioSelection {
-    /// Expands the selection to all compatible scenarios. Fails if a name is not registered.
-    pub fn expand(&self, registry: &Registry) -> Result<SelectedScenarios, UnknownNameError> {
-        self.expand_for(registry, None, None)
-    }
-
-    /// Like [`Self::expand`], for clusters of `nodes` nodes that are checked against `model`.
-    pub(crate) fn expand_for(
+    /// Expands the selection to all compatible scenarios, for clusters of `nodes` nodes that are checked against `model`.
+    /// Fails if a name is not registered.
+    pub(crate) fn expand(
         &self,
         registry: &Registry,
         nodes: Option<usize>,
@@ -131,7 +127,8 @@ mod tests {
 
     #[test]
     fn defaults_to_all_correct_systems_and_their_workloads() {
-        let scenarios = ScenarioSelection::default().expand(&Registry::builtin()).expect("the defaults are valid");
+        let scenarios =
+            ScenarioSelection::default().expand(&Registry::builtin(), None, None).expect("the defaults are valid");
         let count_for = |system: &str| scenarios.cells.iter().filter(|cell| cell.system == system).count();
         assert!(
             count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2 * 5,
@@ -161,7 +158,7 @@ mod tests {
             nemeses: string_vec(&["crash+partition", "amnesia"]),
             beyond: false,
         };
-        let scenarios = selection.expand(&Registry::builtin()).expect("the names are known");
+        let scenarios = selection.expand(&Registry::builtin(), None, None).expect("the names are known");
         let cells: Vec<String> = scenarios.cells.iter().map(ToString::to_string).collect();
         assert!(cells.contains(&"redis/register/crash+partition".to_owned()), "{cells:?}");
         let skip_messages = scenarios.left_out.join("\n");
@@ -170,15 +167,16 @@ mod tests {
             "{skip_messages}"
         );
         assert!(skip_messages.contains("workload `register` needs"), "{skip_messages}");
-        let with_unclaimed =
-            ScenarioSelection { beyond: true, ..selection }.expand(&Registry::builtin()).expect("the names are known");
+        let with_unclaimed = ScenarioSelection { beyond: true, ..selection }
+            .expand(&Registry::builtin(), None, None)
+            .expect("the names are known");
         assert!(with_unclaimed.cells.len() > scenarios.cells.len());
     }
 
     #[test]
     fn suggests_a_spelling_for_an_unknown_name() {
         let error_for = |selection: ScenarioSelection| {
-            selection.expand(&Registry::builtin()).expect_err("the name is not registered").to_string()
+            selection.expand(&Registry::builtin(), None, None).expect_err("the name is not registered").to_string()
         };
         assert!(
             error_for(ScenarioSelection { systems: string_vec(&["rafd"]), ..ScenarioSelection::default() })

@@ -106,7 +106,7 @@ impl Spec {
             beyond: options.beyond,
         };
         let scenarios =
-            requested_selection.expand_for(registry, options.nodes, model).map_err(|error| config_error(&error))?;
+            requested_selection.expand(registry, options.nodes, model).map_err(|error| config_error(&error))?;
         let Seeds { first: first_seed, count: seed_count } = options.seeds.unwrap_or((0..8).into());
         if seed_count.is_none() && options.budget.is_none() {
             return Err(config_error(&format_args!(

@@ -197,7 +197,7 @@ fn run_nightly(day: u32, root: &Path, previous: Option<&Path>) -> Outcome {
     let campaign_spec = Spec { cells, first_seed: u64::from(day) * 1000, ..test_spec(1, 12) };
     let journal_path = dir.join(JOURNAL_FILE);
     journal::merge_journals(&write_shards(&campaign_spec, day, &dir), &journal_path).unwrap();
-    let all_findings: Result<_, JournalError> = findings::group_runs(&journal_path, |pending_findings| {
+    let all_findings: Result<_, JournalError> = findings::find_triggers(&journal_path, &[], |pending_findings| {
         Ok(pending_findings.iter().map(|entry| fake_shrink(entry, day, &dir)).collect())
     });
     let mut all_findings = all_findings.unwrap();
@@ -224,7 +224,7 @@ fn run_nightly(day: u32, root: &Path, previous: Option<&Path>) -> Outcome {
     outcome.date = format!("2027-03-{day:02}");
     outcome.commit = None;
     outcome.record_history(changes, previous.as_ref());
-    fs::write(dir.join(RESULTS_FILE), outcome.to_json()).unwrap();
+    fs::write(dir.join(RESULTS_FILE), crate::untrusted::pretty_json(&outcome)).unwrap();
     outcome
 }
 
@@ -314,7 +314,7 @@ fn a_finding_is_fixed_only_if_none_of_its_triggers_remains() {
     outcome.findings.retain(|finding| finding.signature.anomaly == "stale-read");
     let second_trigger = Finding { families: ["crash".to_owned()].into(), ..outcome.findings[0].clone() };
     let dir = root.path().join("04");
-    fs::write(dir.join(RESULTS_FILE), outcome.to_json()).unwrap();
+    fs::write(dir.join(RESULTS_FILE), crate::untrusted::pretty_json(&outcome)).unwrap();
     fs::write(dir.join(crate::execution::directory::TRIGGERS_FILE), serde_json::to_string(&[second_trigger]).unwrap())
         .unwrap();
     for (results, ongoing_fixed_unclear) in [

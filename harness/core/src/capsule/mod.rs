@@ -275,15 +275,6 @@ impl Capsule {
     }
 }
 
-/// The report of a run, in HTML and in Markdown.
-#[derive(Clone, Debug, Default)]
-pub struct Reports {
-    /// The report as a single HTML page.
-    pub html: String,
-    /// The report as Markdown, for issue trackers and terminals.
-    pub markdown: String,
-}
-
 /// Returns the name of a run's output directory.
 pub fn run_dir_name(plan: &Plan) -> String {
     run_dir_name_for(plan.system_name(), plan)
@@ -320,18 +311,7 @@ impl Recording {
     }
 }
 
-/// Builds the output files of a run.
-pub fn output_files(
-    capsule: &Capsule,
-    recording: &Recording,
-    results: &Results,
-    reports: Reports,
-) -> io::Result<OutputFiles> {
-    let reports = vec![("report.html", reports.html.into_bytes()), ("report.md", reports.markdown.into_bytes())];
-    serialize_files(capsule, recording, &recording.history, results, reports)
-}
-
-/// Like [`output_files`], but takes the contents of the history files and of `results.json`.
+/// Builds the output files of a run from the contents of the history files and of `results.json`.
 pub(crate) fn serialize_files(
     capsule: &Capsule,
     recording: &Recording,

@@ -136,7 +136,7 @@ impl Hosts {
             let monitor = monitor.clone();
             let Machine { disk, clock, .. } = machine.clone();
             Box::pin(async move {
-                let redis = EmbeddedRedis::load_with_policy(disk.disk(), fsync.torn_transaction_policy())?
+                let redis = EmbeddedRedis::load(disk.disk(), fsync.torn_transaction_policy())?
                     .with_clock(clock)
                     .with_monitor(&monitor, &REDIS_HOST.into());
                 host::serve(net, if has_expiry { redis } else { redis.with_legacy_commands() }, fsync).await

@@ -6,9 +6,7 @@ use netsplit_runtime::system::Level;
 
 use super::measure::{Measurement, Ratio, ServiceStats};
 use super::model_results::ModelResults;
-use super::row::MatrixRow;
 use crate::judge::Signature;
-use netsplit_compare::statistics::percentile;
 
 /// The combined measurements of one system under one nemesis.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,22 +70,5 @@ impl Aggregate {
         if self.workloads[0] == workload {
             self.service.merge(measurement.service);
         }
-    }
-
-    /// Returns `true` if a run violated the system's claim. A system that makes no claim under these faults cannot
-    /// violate one.
-    pub fn violates_claim(&self) -> bool {
-        MatrixRow::from(self).violates_claim()
-    }
-
-    /// Returns the directory of the first finding's shrunk run, relative to the page. Returns `None` if there is no
-    /// finding or no claim.
-    pub fn counterexample_dir(&self) -> Option<String> {
-        MatrixRow::from(self).counterexample_dir()
-    }
-
-    /// Returns the given percentile of the response latencies, using the nearest-rank method.
-    pub fn latency_percentile(&self, percent: usize) -> Option<Duration> {
-        percentile(&self.service.latencies, percent)
     }
 }

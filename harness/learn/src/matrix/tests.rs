@@ -73,7 +73,10 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
         [hits, all].map(|count| count.to_string())
     );
     assert_eq!(cell("under_faults_requests"), row.service.latencies.len().to_string());
-    assert_eq!(cell("under_faults_p99_ms"), format!("{:.4}", describe::to_ms(row.latency_percentile(99).unwrap())));
+    assert_eq!(
+        cell("under_faults_p99_ms"),
+        format!("{:.4}", describe::to_ms(MatrixRow::from(&row).service.p99.unwrap()))
+    );
 }
 
 #[test]

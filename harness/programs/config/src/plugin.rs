@@ -3,7 +3,7 @@
 //! Functions such as `Trial::run` take a plan and nothing else, so they must find the code for its config
 //! themselves. `netsplit-host` registers a [`ProgramPlugin`], and a build without that crate has none.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,6 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::{Op, Workload};
 
 use crate::built_in::BuiltInServer;
-use crate::node_program::NodeProgram;
 use crate::request::Request;
 use crate::{ProgramCluster, ProgramDigests};
 
@@ -39,9 +38,6 @@ pub trait ProgramSupport: Sync {
 
     /// Returns the workloads that the config defines. The first one is the default.
     fn workloads(&self, cluster: &ProgramCluster) -> Vec<&'static Workload>;
-
-    /// Returns the program of each node, with its placeholders filled in.
-    fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram>;
 
     /// Returns the SHA-256 of each program and file that the config names.
     fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests;
@@ -125,12 +121,6 @@ impl ProgramCluster {
     /// Allows the current process to run the config's programs.
     pub fn allow(&self) {
         program_support().allow_programs(self);
-    }
-
-    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
-    /// on the host.
-    pub fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        program_support().node_programs(self, nodes, seed)
     }
 
     /// Allows later processes of the same user to run the config's programs.

@@ -56,12 +56,19 @@ impl ClusterView<'_> {
 mod tests {
     use super::*;
     use crate::config::file::parse;
+    use crate::view::RunContext;
 
     #[test]
     fn finds_ports_in_the_config_but_ignores_addresses() {
         let cluster = parse("command = \"serve --raft {address}:7000 --id 3\"\nport = 8080\n[registers]\nread = { get = \"/\" }\nwrite = { put = \"/\" }")
             .expect("the config is valid");
         let nodes = cluster.node_names(2);
-        assert_eq!(ClusterView(&cluster).candidate_ports(&cluster.programs(&nodes, 0)), BTreeSet::from([7000, 8080]));
+        let programs = ClusterView(&cluster).programs_for_run(RunContext {
+            nodes: &nodes,
+            seed: 0,
+            plan_format: netsplit_core::config::PROGRAMS_FORMAT,
+            config_dir: &cluster.config_dir(),
+        });
+        assert_eq!(ClusterView(&cluster).candidate_ports(&programs), BTreeSet::from([7000, 8080]));
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of complete config files: the node programs that they produce, and the error messages for invalid configs.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use netsplit_runtime::system::Level;
@@ -7,9 +8,11 @@ use netsplit_runtime::system::Level;
 use netsplit_core::config::ProgramCluster;
 
 use super::*;
+use crate::config_types::NodeProgram;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
+use crate::view::{ClusterView, RunContext};
 
 const STORE_CONFIG: &str = r#"
 command = "./store --id {name} --listen {address}:{port} --peers {peers}"
@@ -28,10 +31,19 @@ fn all_node_names(cluster: &ProgramCluster) -> Vec<String> {
     cluster.node_names(cluster.nodes)
 }
 
+fn node_programs(cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
+    ClusterView(cluster).programs_for_run(RunContext {
+        nodes,
+        seed,
+        plan_format: netsplit_core::config::PROGRAMS_FORMAT,
+        config_dir: &cluster.config_dir(),
+    })
+}
+
 #[test]
 fn every_node_is_started_with_its_own_name_and_its_peers() {
     let cluster = parse_cluster(STORE_CONFIG);
-    let programs = cluster.programs(&all_node_names(&cluster), 7);
+    let programs = node_programs(&cluster, &all_node_names(&cluster), 7);
     let n2_command = programs["n2"].command.join(" ");
     assert_eq!(n2_command, "./store --id n2 --listen 10.0.0.2:80 --peers 10.0.0.1:80,10.0.0.3:80");
 }
@@ -48,7 +60,7 @@ port = 2379
         r#"read = { post = "/v3/kv/range", body = '{"key":"{key:base64}"}', value = "/kvs/0/value", base64 = true }
 write = { post = "/v3/kv/put", body = '{"key":"{key:base64}","value":"{value:base64}"}' }"#
     ));
-    let programs = cluster.programs(&all_node_names(&cluster), 7);
+    let programs = node_programs(&cluster, &all_node_names(&cluster), 7);
     let expected = "n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380";
     assert_eq!(programs["n3"].command[4], expected);
 }
@@ -73,7 +85,7 @@ read = { redis = "SMEMBERS s" }
     let nodes = all_node_names(&cluster);
     assert_eq!(nodes, ["n1", "n2", "n3", "sentinel1", "sentinel2"]);
     assert_eq!(cluster.client_facing_nodes(&nodes), nodes[..3]);
-    let programs = cluster.programs(&nodes, 7);
+    let programs = node_programs(&cluster, &nodes, 7);
     assert_eq!(programs["n1"].command, ["redis-server"]);
     assert_eq!(programs["n2"].command.join(" "), "redis-server --replicaof 10.0.0.1 6379");
     assert_eq!(programs["sentinel2"].files["s.conf"], "sentinel monitor m 10.0.0.1 6379 2");
@@ -216,7 +228,7 @@ fn plan_embeds_its_cluster_and_round_trips_without_the_config_file() {
 fn program_path_is_resolved_relative_to_the_config_file() {
     let example_path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python-store/netsplit.toml");
     let cluster = read(&example_path).expect("the example is valid");
-    let program = &cluster.programs(&all_node_names(&cluster), 7)["n1"];
+    let program = &node_programs(&cluster, &all_node_names(&cluster), 7)["n1"];
     // If a version manager installed Python, this is the path of the real interpreter and not of the shim.
     let interpreter = Path::new(&program.command[0]);
     assert!(
@@ -250,7 +262,7 @@ fn erlang_vm_defaults_to_one_scheduler() {
             "command = \"{command}\"\n{extra_config}\n[registers]\nread = {{ get = \"/\" }}\nwrite = {{ put = \"/\" }}"
         );
         let cluster = parse_cluster(&text);
-        cluster.programs(&all_node_names(&cluster), 0)["n1"].environment.clone()
+        node_programs(&cluster, &all_node_names(&cluster), 0)["n1"].environment.clone()
     };
     assert!(node_environment("elixir --no-halt", "")["ERL_FLAGS"].starts_with("+S 1 "));
     assert_eq!(node_environment("erl", "environment = { ERL_FLAGS = \"+S 2\" }")["ERL_FLAGS"], "+S 2");
@@ -263,8 +275,8 @@ fn peers_expand_to_arguments_lines_or_a_json_array() {
         "peer = '{name}'\ncommand = ['store', '--join {peers:each}', '{cluster:json}']\nfiles.peers = '{peers:each}'
         [registers]\nread.get = '/'\nwrite.put = '/'",
     );
-    let program = &cluster.programs(&all_node_names(&cluster), 0)["n2"];
+    let program = &node_programs(&cluster, &all_node_names(&cluster), 0)["n2"];
     assert_eq!(program.command, ["store", "--join", "n1", "--join", "n3", r#"["n1","n2","n3"]"#]);
     assert_eq!(program.files["peers"], "n1\nn3");
-    assert_eq!(cluster.programs(&cluster.node_names(1), 0)["n1"].command, ["store", r#"["n1"]"#]);
+    assert_eq!(node_programs(&cluster, &cluster.node_names(1), 0)["n1"].command, ["store", r#"["n1"]"#]);
 }

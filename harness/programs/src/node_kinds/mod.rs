@@ -11,7 +11,7 @@ mod installed;
 mod maelstrom;
 mod programs;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,11 +25,9 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 use crate::config;
-use crate::config_types::{
-    NodeProgram, NumberReader, PROGRAMS_FORMAT, ProgramCluster, ProgramDigests, ProgramSupport, Request,
-};
+use crate::config_types::{NumberReader, ProgramCluster, ProgramDigests, ProgramSupport, Request};
 use crate::requests::Requester;
-use crate::view::{ClusterView, RunContext};
+use crate::view::ClusterView;
 use crate::workloads::monotonic::RequestNumberReader;
 pub use installed::InstalledPrograms;
 use maelstrom::MaelstromNodes;
@@ -91,11 +89,6 @@ impl ProgramSupport for ProgramSupportImpl {
 
     fn workloads(&self, cluster: &ProgramCluster) -> Vec<&'static Workload> {
         ClusterView(cluster).workloads()
-    }
-
-    fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        let run = RunContext { nodes, seed, plan_format: PROGRAMS_FORMAT, config_dir: &cluster.config_dir() };
-        ClusterView(cluster).programs_for_run(run)
     }
 
     fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests {

@@ -41,7 +41,6 @@ pub(super) const SERIALIZABLE_READS: BuiltInServer = BuiltInServer {
         "A majority commits every write. The member that receives a read serves it from local state.",
         &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
             remedy: "Use linearizable reads, which are the default in etcd. The leader confirms its leadership, and the member waits until it has applied all committed writes.",
             variant: Some("etcd"),
             cost: "Every read needs a round trip to a majority, and reads fail without a majority.",

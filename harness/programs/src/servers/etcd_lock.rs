@@ -24,7 +24,6 @@ pub(super) const UNFENCED_LOCK: BuiltInServer = BuiltInServer {
         "The lock is a key with a lease. The first client to request the lock holds it until the key is deleted or the lease expires.",
         &[FailureMode {
             anomalies: &["below-lower-bound", "inexact-final-read", "went-back"],
-            steps: &[],
             remedy: "Write in a transaction that only succeeds while the lock key exists.",
             variant: Some("etcd-lock-fenced"),
             cost: "The protected data must also be stored in etcd.",

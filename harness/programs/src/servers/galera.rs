@@ -30,7 +30,6 @@ pub(super) const DEFAULT_CONFIG: BuiltInServer = BuiltInServer {
          later, and serves reads from the commits that it has applied.",
         &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
             remedy: "Set `wsrep_sync_wait = 1`, so that a node applies all earlier commits before it serves a read.",
             variant: Some("galera-sync-wait"),
             cost: "Reads wait for writes.",

@@ -29,7 +29,6 @@ pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
         "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
         &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
             remedy: "Use `w: majority`, so that a write is acknowledged only when a majority of the members has it.",
             variant: Some("mongodb-majority"),
             cost: "Every write needs a round trip to a majority.",
@@ -78,7 +77,6 @@ pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
         "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
         &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
             remedy: "Use read concern `linearizable`. The primary then confirms its role with a majority before it responds.",
             variant: Some("mongodb-linearizable"),
             cost: "Every read needs a round trip to a majority.",

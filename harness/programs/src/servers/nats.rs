@@ -30,7 +30,6 @@ pub(super) const DEFAULT_CONFIG: BuiltInServer = BuiltInServer {
          page cache, because files are only synced every two minutes.",
         &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
             remedy: "Set `sync_interval: always`, which requires nats-server 2.10 or later.",
             variant: Some("nats-always"),
             cost: "Every acknowledgment waits for an fsync.",

@@ -46,7 +46,6 @@ pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
         "Every statement sees the transactions that committed before the statement began. The next statement can see more commits.",
         &[FailureMode {
             anomalies: &["internal", "fractured-read", "lost-update", "incompatible-order", ANY_CYCLE_ANOMALY],
-            steps: &[],
             remedy: "Set `default_transaction_isolation = 'serializable'`.",
             variant: Some("postgres"),
             cost: "Some transactions abort and must be retried.",
@@ -60,7 +59,6 @@ const HOT_STANDBY_DOCS_URL: &str = "https://www.postgresql.org/docs/15/hot-stand
 /// A standby serves a read before it has applied the latest commit.
 const STALE_STANDBY: FailureMode = FailureMode {
     anomalies: STALE_READ_ANOMALIES,
-    steps: &[],
     remedy: "Send reads to the primary.",
     variant: Some("postgres-primary"),
     cost: "The primary handles all of the load.",

@@ -30,7 +30,6 @@ pub(super) const SENTINEL: BuiltInServer = BuiltInServer {
          Sentinels cannot reach the master, they promote a replica.",
         &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
             remedy: "`min-replicas-to-write` makes an isolated master reject writes after a few seconds, and WAIT makes clients wait for replicas. Both reduce the loss but do not prevent it. Preventing it requires consensus on every write (Raft).",
             variant: Some("etcd"),
             cost: "Every write needs a round trip to a majority, and writes fail on the minority side of a partition.",
@@ -68,7 +67,6 @@ pub(super) const FSYNC_EVERYSEC: BuiltInServer = BuiltInServer {
         "Every write is acknowledged immediately, and the append-only file is synced once per second (`appendfsync everysec`).",
         &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
             remedy: "Set `appendfsync always`, so that Redis responds only after the write is on disk.",
             variant: Some("redis-server"),
             cost: "Every write waits for an fsync.",

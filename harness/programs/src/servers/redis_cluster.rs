@@ -24,7 +24,6 @@ pub(super) const CLUSTER: BuiltInServer = BuiltInServer {
          majority of the masters cannot reach a master, they elect one of its replicas to replace it.",
         &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[],
             remedy: "A shorter `cluster-node-timeout`, `min-replicas-to-write` and WAIT reduce the loss but do not prevent it. Preventing it requires consensus on every write (Raft).",
             variant: Some("etcd"),
             cost: "Every write needs a round trip to a majority, and writes fail on the minority side of a partition.",

@@ -9,7 +9,6 @@ const CONSISTENCY_DOCS_URL: &str = "https://zookeeper.apache.org/doc/r3.8.0/zook
 /// A server serves a read before it has applied the latest write.
 const STALE_SERVER: FailureMode = FailureMode {
     anomalies: STALE_READ_ANOMALIES,
-    steps: &[],
     remedy: "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.",
     variant: Some("zookeeper-write-first"),
     cost: "Every read needs a round trip to a majority and an fsync.",

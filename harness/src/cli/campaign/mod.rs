@@ -188,7 +188,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8>
     run_options.stop_at_first_failure = arguments.fail_fast.is_set;
     run_options.skipped.clone_from(&skipped_scenarios);
     let mut progress = None;
-    let outcome = campaign.run_with_options(&run_options, &jobs, &mut |event| match event {
+    let outcome = campaign.run(&run_options, &jobs, &mut |event| match event {
         Event::Begins(completed_runs) => {
             print_header(&campaign, &skipped_scenarios);
             outputs::print_event(event);
@@ -255,7 +255,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
 
     let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| CliError::in_file(path, error))?;
     let (mut file_options, file_model) =
-        CampaignOptions::parse_with_model(&text).map_err(|error| CliError::in_file(path, error))?;
+        CampaignOptions::parse(&text).map_err(|error| CliError::in_file(path, error))?;
     if cli_options.seeds.is_none() {
         super::bare_seeds::note_in_campaign_file(&text);
     }

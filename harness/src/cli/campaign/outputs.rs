@@ -198,7 +198,7 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
             print_info(&format!("issue    closed: netsplit: {title}"));
         }
     }
-    for issue in github::issues_with_triggers(outcome, triggers, options.most_issues) {
+    for issue in github::issues(outcome, triggers, options.most_issues) {
         if options.dry_run {
             print_important_verbatim(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
             continue;

@@ -180,7 +180,7 @@ fn run_stage(
     let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
     let mut options = RunOptions::default();
     options.stop_at_first_failure = true;
-    let result = StageResult::new(stage, &campaign.run_with_options(&options, &jobs, &mut |_| ())?);
+    let result = StageResult::new(stage, &campaign.run(&options, &jobs, &mut |_| ())?);
 
     let run_dir = result.run_dir.as_ref().filter(|_| is_explained);
     let failed_run = run_dir.map(|dir| explain::load_trial(&campaign.folder.join(dir), &registry)).transpose()?;

@@ -136,7 +136,7 @@ fn a_campaign_file_has_exactly_the_documented_keys_and_types() {
     for option in options.get_arguments() {
         for key in option.get_all_aliases().into_iter().flatten().chain(option.get_long()) {
             let line = format!("{key} = {}", campaign_type(option).1);
-            assert_eq!(CampaignOptions::parse_with_model(&line).err(), None, "{key}");
+            assert_eq!(CampaignOptions::parse(&line).err(), None, "{key}");
             documented_keys.insert(key);
         }
     }

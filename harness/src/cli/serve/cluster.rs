@@ -147,7 +147,7 @@ impl LocalCluster<'_> {
         let dir = host_data_dir(&self.data_dir, self.system, REDIS_HOST);
         std::fs::create_dir_all(&dir).map_err(|error| CliError::internal(format!("{}: {error}", dir.display())))?;
         let port = free_port().map_err(CliError::internal)?;
-        let server_args = redis::server_args_for(port, &dir, fsync);
+        let server_args = redis::server_args(port, &dir, fsync);
         let mut command = netsplit_command()?;
         command.args([GUARD_COMMAND, "redis-server"]).args(&server_args).stdout(Stdio::piped());
         let args = server_args.iter().map(|arg| arg.to_string_lossy().into_owned());
@@ -159,7 +159,7 @@ impl LocalCluster<'_> {
         let pid = BufReader::new(stdout).lines().next_line().await.map_err(CliError::internal)?;
         guard.pid = pid.and_then(|pid| pid.parse().ok()).unwrap_or(guard.pid);
         let address = SocketAddr::from(([127, 0, 0, 1], port));
-        wait_until_ready(guard, async || redis::probe_for(address, fsync).is_ok()).await?;
+        wait_until_ready(guard, async || redis::probe(address, fsync).is_ok()).await?;
         redis::require_version(address).map_err(CliError::usage)?;
         Ok(address)
     }
@@ -197,7 +197,7 @@ impl LocalCluster<'_> {
 
 /// Checks that an external Redis server responds, and prints a warning if its configuration is insufficient.
 fn check_external_redis(address: SocketAddr, fsync: AppendFsync) -> Result<SocketAddr> {
-    if let Some(warning) = redis::probe_for(address, fsync).map_err(CliError::usage)? {
+    if let Some(warning) = redis::probe(address, fsync).map_err(CliError::usage)? {
         warn(&format!("redis://{address}: {warning}"));
     }
     redis::require_version(address).map_err(CliError::usage)?;

@@ -24,7 +24,8 @@ fn any_log_prefix_restores_the_state_after_its_last_complete_record() {
     let result = proptest_runner().run(&steps_strategy(40), |steps| {
         let (log, states) = execute_steps(&steps);
         for prefix_len in 0..=log.len() {
-            let replay_result = aof::replay(&log[..prefix_len]).expect("a truncated log is still valid");
+            let replay_result = aof::replay(&log[..prefix_len], aof::TornTransactionPolicy::CutOff)
+                .expect("a truncated log is still valid");
             let (valid_len, state) = states.iter().rev().find(|(length, _)| *length <= prefix_len).unwrap();
             prop_assert_eq!(replay_result.kept_bytes, *valid_len, "cut at {}", prefix_len);
             prop_assert_eq!(&replay_result.engine, state, "cut at {}", prefix_len);
@@ -47,7 +48,7 @@ fn real_and_embedded_redis_recover_the_same_state_from_a_truncated_log() {
         server.kill().unwrap();
         server.replace_aof(truncated_log).unwrap();
         server.restart().unwrap();
-        let replay_result = aof::replay(truncated_log).unwrap();
+        let replay_result = aof::replay(truncated_log, aof::TornTransactionPolicy::CutOff).unwrap();
         let valid_len = replay_result.kept_bytes;
         // If the log is truncated inside a transaction, Redis 7.0 leaves the open `MULTI` in the file.
         if !truncated_log[valid_len..].starts_with(b"*1\r\n$5\r\nMULTI\r\n") {
@@ -71,7 +72,8 @@ fn loads_the_log_that_a_real_redis_wrote() {
         // Use new connections, because a transaction that is still open would queue the reads.
         let mut real_redis = RealRedis::connect(&server);
         let appended_log = server.read_aof().unwrap().split_off(initial_len);
-        let replay_result = aof::replay(&appended_log).expect("Redis writes good logs");
+        let replay_result =
+            aof::replay(&appended_log, aof::TornTransactionPolicy::CutOff).expect("Redis writes good logs");
         prop_assert_eq!(
             dump_all_keys(&mut EmbeddedRedis::from_engine(replay_result.engine)),
             dump_all_keys(&mut real_redis)

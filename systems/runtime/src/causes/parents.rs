@@ -71,11 +71,6 @@ impl Parents {
         self.message.or(self.request)
     }
 
-    /// Returns whether the task serves `message`, or has just read it.
-    pub fn handles(self, message: MessageId) -> bool {
-        self.request == Some(message) || self.message == Some(message)
-    }
-
     /// Replaces the operation, for one item of a batch.
     #[must_use]
     pub fn with_operation(self, operation: Option<u64>) -> Parents {

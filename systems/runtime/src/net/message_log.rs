@@ -115,12 +115,7 @@ impl Recorder {
         contents.store_full_payload(log.messages.len() - 1, bytes);
     }
 
-    /// Returns the log and replaces it with an empty log.
-    pub fn take(&self) -> MessageLog {
-        self.take_with_contents().0
-    }
-
-    /// Like [`Recorder::take`], but also returns the message payloads.
+    /// Returns the log and the message payloads, and replaces them with empty ones.
     pub fn take_with_contents(&self) -> (MessageLog, MessageContents) {
         std::mem::take(&mut self.recorded.lock())
     }

@@ -49,13 +49,9 @@ pub enum TornTransactionPolicy {
     LeftOpen,
 }
 
-/// Replays a log into a new engine, up to the last complete record.
-pub fn replay(log: &[u8]) -> Result<ReplayOutcome, CorruptLogError> {
-    replay_with_policy(log, TornTransactionPolicy::CutOff)
-}
-
-/// Like [`replay`], but `torn_policy` selects how a torn transaction is handled.
-pub fn replay_with_policy(log: &[u8], torn_policy: TornTransactionPolicy) -> Result<ReplayOutcome, CorruptLogError> {
+/// Replays a log into a new engine, up to the last complete record. `torn_policy` selects how a torn transaction is
+/// handled.
+pub fn replay(log: &[u8], torn_policy: TornTransactionPolicy) -> Result<ReplayOutcome, CorruptLogError> {
     let ReplayedPrefix { state: engine, length_bytes: kept_bytes } =
         resume_replay(ReplayedPrefix::default(), log, torn_policy)?;
     Ok(ReplayOutcome { engine, kept_bytes })
@@ -167,16 +163,19 @@ mod tests {
         let (engine_before, complete_prefix) = run_commands(&["set a 1"]);
         let (engine_after, log) = run_commands(&["set a 1", "multi", "set a 2", "set b 2", "exec"]);
         for truncated_len in complete_prefix.len()..log.len() {
-            let outcome = replay(&log[..truncated_len]).unwrap();
+            let outcome = replay(&log[..truncated_len], TornTransactionPolicy::CutOff).unwrap();
             assert_eq!((outcome.engine, outcome.kept_bytes), (engine_before.clone(), complete_prefix.len()));
         }
-        assert_eq!(replay(&log).unwrap(), ReplayOutcome { engine: engine_after, kept_bytes: log.len() });
+        assert_eq!(
+            replay(&log, TornTransactionPolicy::CutOff).unwrap(),
+            ReplayOutcome { engine: engine_after, kept_bytes: log.len() }
+        );
     }
 
     /// Matches the behavior of a real `redis-server` 7.0.15 with the same log.
     #[test]
     fn open_transaction_absorbs_later_commands() {
-        let replay_leaving_open = |log: &[u8]| replay_with_policy(log, TornTransactionPolicy::LeftOpen).unwrap();
+        let replay_leaving_open = |log: &[u8]| replay(log, TornTransactionPolicy::LeftOpen).unwrap();
         let (engine_before, complete_prefix) = run_commands(&["set a 1"]);
         let (_, log) = run_commands(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
         let torn_replay = replay_leaving_open(&log[..log.len() - 5]);
@@ -212,11 +211,11 @@ mod tests {
         let (_, mut log) = run_commands(&["set a 1"]);
         let valid_len = log.len();
         log.extend_from_slice(b"*1\r\n$6\r\nNOSUCH\r\n");
-        let error = replay(&log).unwrap_err();
+        let error = replay(&log, TornTransactionPolicy::CutOff).unwrap_err();
         assert_eq!(error.at_byte, valid_len);
         assert!(error.reason.contains("unknown command 'NOSUCH'"), "{error}");
         log.truncate(valid_len);
         log.extend_from_slice(&[0; 8]);
-        assert_eq!(replay(&log).unwrap_err().at_byte, valid_len);
+        assert_eq!(replay(&log, TornTransactionPolicy::CutOff).unwrap_err().at_byte, valid_len);
     }
 }

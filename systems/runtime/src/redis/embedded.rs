@@ -38,14 +38,9 @@ pub struct EmbeddedRedis {
 }
 
 impl EmbeddedRedis {
-    /// Loads the append-only file from `disk`, as Redis does on restart. Fails if the file is corrupted or the disk
-    /// fails.
-    pub fn load(disk: Disk) -> Result<EmbeddedRedis, NodeError> {
-        EmbeddedRedis::load_with_policy(disk, TornTransactionPolicy::CutOff)
-    }
-
-    /// Like [`EmbeddedRedis::load`], but `torn_policy` selects how to handle a transaction that a power loss tore.
-    pub fn load_with_policy(disk: Disk, torn_policy: TornTransactionPolicy) -> Result<EmbeddedRedis, NodeError> {
+    /// Loads the append-only file from `disk`, as Redis does on restart. `torn_policy` selects how to handle a
+    /// transaction that a power loss tore. Fails if the file is corrupted or the disk fails.
+    pub fn load(disk: Disk, torn_policy: TornTransactionPolicy) -> Result<EmbeddedRedis, NodeError> {
         let log = disk.read(AOF_FILE_NAME)?;
         let leaves_open = torn_policy == TornTransactionPolicy::LeftOpen;
         let resume = |earlier| aof::resume_replay(earlier, &log, torn_policy);
@@ -176,7 +171,7 @@ fn describe_recovery(log: &[u8], kept_bytes: usize) -> Option<String> {
     if kept_bytes == log.len() {
         return None;
     }
-    let next_recovery = aof::replay_with_policy(&log[..kept_bytes], TornTransactionPolicy::LeftOpen).ok()?;
+    let next_recovery = aof::replay(&log[..kept_bytes], TornTransactionPolicy::LeftOpen).ok()?;
     Some(if next_recovery.kept_bytes < kept_bytes {
         "found a half-written transaction in its file and left it open".to_owned()
     } else {

@@ -151,7 +151,14 @@ mod tests {
     #[test]
     fn quit_closes_the_connection_and_discards_later_commands() {
         let mut cluster = Cluster::start_node(1, |node| {
-            Box::pin(async move { serve(node.net, EmbeddedRedis::load(node.disk)?, FsyncPolicy::Always).await })
+            Box::pin(async move {
+                serve(
+                    node.net,
+                    EmbeddedRedis::load(node.disk, crate::redis::aof::TornTransactionPolicy::CutOff)?,
+                    FsyncPolicy::Always,
+                )
+                .await
+            })
         });
         let replies = cluster.run_client(|net| async move {
             let mut stream = net.connect(&"n1".into(), REDIS_PORT, Duration::from_secs(1)).await.unwrap();

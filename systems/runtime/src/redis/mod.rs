@@ -47,7 +47,7 @@
 //!
 //! // A power loss leaves only three bytes of a later write. Replay recovers the complete commands.
 //! disk.extend_from_slice(b"*3\r");
-//! let replayed = aof::replay(&disk)?;
+//! let replayed = aof::replay(&disk, aof::TornTransactionPolicy::CutOff)?;
 //! assert_eq!(replayed.engine, engine);
 //! assert_eq!(replayed.kept_bytes, disk.len() - 3);
 //! # Ok::<(), Box<dyn std::error::Error>>(())

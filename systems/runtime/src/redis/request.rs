@@ -5,7 +5,7 @@ use bytes::{Buf, Bytes, BytesMut};
 use redis_protocol::resp2::decode::decode_range;
 use redis_protocol::resp2::types::RangeFrame;
 
-use super::reply::{Reply, put_bulk, put_line};
+use super::reply::{put_bulk, put_line};
 
 /// The received bytes are not a valid request. The connection is unusable, so send [`ProtocolError::reply`] and close
 /// it, as Redis does.
@@ -13,12 +13,7 @@ use super::reply::{Reply, put_bulk, put_line};
 #[error("not a Redis request: {0}")]
 pub struct ProtocolError(String);
 
-impl ProtocolError {
-    /// Returns the error reply that Redis sends before it closes the connection.
-    pub fn reply(&self) -> Reply {
-        Reply::Error(format!("ERR Protocol error: {}", self.0).into())
-    }
-}
+impl ProtocolError {}
 
 /// Removes the first complete request from `read_buffer` and returns it, or returns `None` if more bytes are needed.
 /// Empty requests are skipped, as in Redis.

@@ -18,8 +18,6 @@ pub struct SystemDescription {
 pub struct FailureMode {
     /// The anomalies that this failure explains, using the checkers' names (such as `stale-read` or `lost`).
     pub anomalies: &'static [&'static str],
-    /// Unused. A report lists the recorded events of its run instead of a typical sequence.
-    pub steps: &'static [&'static str],
     /// The fix that would have prevented the failure.
     pub remedy: &'static str,
     /// The command-line name of the variant that has the fix.

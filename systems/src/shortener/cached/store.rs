@@ -186,7 +186,8 @@ mod tests {
     fn a_rejected_compare_and_set_returns_a_matching_version_and_target() {
         let mut cluster = Cluster::start_node(0, |_| unreachable!("the cluster has no nodes"));
         cluster.sim.host(REDIS_HOST, || async {
-            let redis = EmbeddedRedis::load(SimulatedDisk::default().disk())?;
+            let redis =
+                EmbeddedRedis::load(SimulatedDisk::default().disk(), crate::redis::aof::TornTransactionPolicy::CutOff)?;
             let net = Net::simulated(REDIS_HOST.into(), Recorder::default(), LinkConditions::without_faults(1));
             host::serve(net, redis, FsyncPolicy::Always).await
         });

@@ -12,7 +12,6 @@ use console::{Alignment, measure_text_width, pad_str};
 use netsplit_checker::escape;
 
 use crate::escaped_for_markdown;
-use sortable::Column;
 
 /// The spaces between two columns in a terminal.
 const COLUMN_GAP: usize = 2;
@@ -36,15 +35,6 @@ impl Table {
     /// Creates an empty table with the given column names.
     pub fn new(headings: &[&str]) -> Table {
         Table { head: headings.iter().map(|&name| name.to_owned()).collect(), rows: Vec::new() }
-    }
-
-    /// Creates a table with one row for each item.
-    pub fn from_columns<T>(columns: &[Column<T>], items: &[T]) -> Table {
-        let to_row = |item: &T| columns.iter().map(|column| (column.text)(item)).collect();
-        Table {
-            head: columns.iter().map(|column| column.name.to_owned()).collect(),
-            rows: items.iter().map(to_row).collect(),
-        }
     }
 
     /// Parses the output of [`Table::csv`], and unescapes the cells. The error identifies the malformed line.
