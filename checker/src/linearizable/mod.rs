@@ -115,7 +115,6 @@ enum Disagreement {
 }
 
 impl Disagreement {
-    /// [`Cause`] is released and exhaustive, so a disagreement cannot be one of its variants.
     fn to_verdict(self) -> Verdict {
         Verdict::undecided(format!("the engines disagree: {self}"))
     }

@@ -76,7 +76,7 @@ impl Trial {
     }
 }
 
-/// The data that a report needs besides the [`Trial`]. That type is released and exhaustive, so it cannot hold these fields.
+/// The data that a report needs besides the [`Trial`].
 #[derive(Debug)]
 pub struct Analysis {
     /// The typed form of the checkers' evidence.

@@ -217,9 +217,6 @@ impl<'a> Comparison<'a> {
             Some(path) => Study::read(path).map_err(CliError::usage)?,
             None => Study::default(),
         };
-        for note in &study.notes {
-            output::warn(&format!("note: {note}"));
-        }
 
         let columns = systems::resolve(arguments, &study, registry)?;
         let settings = arguments.settings(&study, &columns, registry)?;

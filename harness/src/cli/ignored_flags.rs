@@ -1,5 +1,4 @@
-//! Warns about flags that a command accepts but cannot apply. They are not errors, because released command lines must
-//! keep their exit codes.
+//! Warns about flags that a command accepts but cannot apply.
 //!
 //! A flag is named by its long form, such as `--nodes`, and a positional argument by its value name, such as `SYSTEM`.
 

@@ -100,7 +100,7 @@ fn regression_test_is_inconclusive_if_the_bug_state_is_not_reached() {
 /// A regression test saved by netsplit 0.1.0 contains a plan and the digest of its run on the fixed system. The file
 /// does not record which bug it tests for.
 #[test]
-fn legacy_capsule_without_a_bug_signature_fails_on_any_violation() {
+fn capsule_without_a_bug_signature_fails_on_any_violation() {
     let dir = tempfile::tempdir().unwrap();
     let file = save_regression(&find_bug(&LOCAL_READS, dir.path()), &FIXED[0].1, dir.path(), "old.json");
     let (capsule, _) = Capsule::read(&file, &registry_for(&FIXED[0].1)).expect("the capsule is readable");

@@ -155,7 +155,7 @@ fn the_documented_defaults_are_the_defaults_of_the_parser() {
         load_config(&parse_toml(&format!("{BASE_CONFIG}\nservices.x.command = 'a'\nmaelstrom.workload = 'echo'")));
     let config = config.expect("the config is valid");
     let mut parsed_defaults = json!(config);
-    // The serialized config uses the legacy key names that capsules store, and omits the default request timeout.
+    // The serialized config uses the key names that capsules store, and omits the default request timeout.
     parsed_defaults["services"] = json!({ "NAME": parsed_defaults["also"]["x"] });
     parsed_defaults["startup_timeout"] = parsed_defaults["start"].clone();
     parsed_defaults["settle_time"] = parsed_defaults["quiet"].clone();

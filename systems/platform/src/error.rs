@@ -31,7 +31,7 @@ pub enum Error {
         call: String,
     },
     /// A program exceeded one of its limits and was killed.
-    // This message, including `excess`, is hashed into the run's digest. Rewording it breaks the replay of stored runs.
+    // This message, including `excess`, is hashed into the run's digest. Rewording it changes digests.
     #[error("{program} on `{node}` {excess}; it was ended")]
     Excess {
         /// The node's name.

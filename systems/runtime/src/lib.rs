@@ -15,7 +15,6 @@
 //! | `clients` | The HTTP clients that the built-in workloads use |
 //! | `annotations` | Typed facts about the errors and node states in a recording |
 //! | `causes` | The operation and the message that led to each message and each change of state |
-//! | `behavior` | The changes in behavior that each plan format introduced |
 //! | `sync` | A mutex whose `lock` returns the guard directly |
 //!
 //! The last six modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.

@@ -80,8 +80,7 @@ impl RunsTable {
         &self.0
     }
 
-    /// Writes the file in `dir`, and returns whether it did. A user's file of that name causes only a warning, because
-    /// scripts for earlier releases may write their own table there.
+    /// Writes the file in `dir`, and returns whether it did. A user's file of that name is kept, with a warning.
     pub fn write(self, dir: &Path) -> io::Result<bool> {
         match output_dir::write_file(&dir.join(RUNS_FILE), self.0.csv()) {
             Err(error) if Conflict::find(&error).is_some() => {

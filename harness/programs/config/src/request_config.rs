@@ -1,8 +1,7 @@
 //! The serialized form of a [`Request`] in config files and capsules.
 //!
-//! `Request` is a public struct that callers may build with a struct literal, so it cannot gain fields. The keys that
-//! it has no field for are collected in [`RequestOptions`], which is stored in the template that holds the request's
-//! path, command or statement.
+//! The keys for which `Request` has no field are collected in [`RequestOptions`], which is stored in the template that
+//! holds the request's path, command or statement.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use netsplit_checker::formats::{self, Format};
 use netsplit_compare::experiment::example::{Example, dir_name};
 use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
@@ -15,7 +14,7 @@ use serde_json::json;
 
 use super::jobs_error;
 use super::progress::with_progress;
-use crate::cli::{Result, interrupt, output, write_error, write_file};
+use crate::cli::{Result, interrupt, output, write_error};
 
 /// An anomaly and its shrunk run.
 pub(super) struct ShrunkAnomaly<'a> {
@@ -95,13 +94,6 @@ fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String> 
         .files(dir, None, None)
         .and_then(|files| capsule::write_run_dir(dir, &files))
         .map_err(|error| write_error(dir, &error))?;
-
-    // Released scripts pass this copy to `netsplit check`.
-    if trial.case.model().is_some() {
-        let mut history = Vec::new();
-        formats::write(Format::Jsonl, &trial.recording.history, &mut history).expect("writing to memory cannot fail");
-        write_file(&dir.with_extension("jsonl"), &String::from_utf8_lossy(&history))?;
-    }
 
     Ok(Launcher::for_system(trial.case.system.name)
         .command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))))

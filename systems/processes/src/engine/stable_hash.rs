@@ -1,8 +1,7 @@
-//! Hashes whose values programs can observe, and which therefore must never change.
+//! Hashes whose values programs can observe, and which therefore must be the same in every build.
 //!
 //! The standard library specifies neither its hash function nor the bytes that a `Hash` implementation feeds to it.
-//! This module fixes both: SipHash-1-3 with a zero key, over an explicit encoding. Stored capsules depend on these
-//! values.
+//! This module fixes both: SipHash-1-3 with a zero key, over an explicit encoding.
 
 use std::net::{IpAddr, SocketAddr};
 

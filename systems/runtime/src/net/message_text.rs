@@ -73,7 +73,7 @@ fn format_string(text: &str) -> String {
 /// Converts an identifier to lowercase words: `AppendEntries` becomes `append entries`, and `last_term` becomes
 /// `last term`.
 fn identifier_to_words(name: &str) -> String {
-    // The wire format calls the incarnation `life`, for compatibility with version 0.1.0.
+    // The wire format calls the incarnation `life`.
     if name == "life" {
         return "incarnation".to_owned();
     }

@@ -87,7 +87,7 @@ pub struct Net {
     timeout_scale: u32,
     /// The port to which the host's HTTP clients connect.
     http_port: u16,
-    /// The parameters of the host's system. They are kept here because [`crate::node::Node`] cannot gain a field.
+    /// The parameters of the host's system.
     pub(crate) parameters: Parameters,
 }
 

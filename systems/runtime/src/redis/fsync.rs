@@ -10,7 +10,7 @@ use crate::system::parameters::{Domain, Parameter, Parameters};
 /// The time after which Linux writes dirty pages to disk (`vm.dirty_expire_centisecs`).
 const WRITEBACK_INTERVAL: Duration = Duration::from_secs(30);
 
-/// When the append-only file reaches the disk. [`FsyncPolicy`] is exhaustive, so it cannot express `no`.
+/// When the append-only file reaches the disk. Unlike [`FsyncPolicy`], this type includes `no`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AppendFsync {

@@ -13,8 +13,6 @@ use super::reply::{put_bulk, put_line};
 #[error("not a Redis request: {0}")]
 pub struct ProtocolError(String);
 
-impl ProtocolError {}
-
 /// Removes the first complete request from `read_buffer` and returns it, or returns `None` if more bytes are needed.
 /// Empty requests are skipped, as in Redis.
 pub fn take_request(read_buffer: &mut BytesMut) -> Result<Option<Vec<Bytes>>, ProtocolError> {
