@@ -34,7 +34,7 @@ use super::config::{PlanArguments, PlanSource};
 use super::output::{print_info, print_verbatim, warn};
 use super::programs::require_programs;
 use super::progress_bar::progress_bar;
-use super::saved_results::{has_campaign, is_failure, keep_failing_rows};
+use super::saved_results::{has_campaign, keep_failing_rows};
 use super::summary::Summary;
 use super::{
     EXIT_HARNESS_FAILURE, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
@@ -288,7 +288,7 @@ impl Batch<'_> {
         let has_failed = AtomicBool::new(false);
         let run_seed = |seed| {
             let result = self.run_or_replace(seed);
-            has_failed.fetch_or(!matches!(&result, Ok(run) if !is_failure(run.results.overall)), Ordering::Relaxed);
+            has_failed.fetch_or(!matches!(&result, Ok(run) if !run.results.overall.is_failure()), Ordering::Relaxed);
             result
         };
         let should_stop = || interrupt::stop_requested() || self.fail_fast && has_failed.load(Ordering::Relaxed);

@@ -93,6 +93,11 @@ impl Overall {
         }
     }
 
+    /// Returns whether the run violated a guarantee or failed to recover.
+    pub fn is_failure(self) -> bool {
+        matches!(self, Overall::Invalid | Overall::Liveness)
+    }
+
     /// Returns whether the run neither passed nor failed.
     #[doc(hidden)]
     pub fn is_inconclusive(self) -> bool {

@@ -21,8 +21,8 @@ use super::account::operations::written_value;
 use super::account::{Account, Miss};
 use super::attribution::Attribution;
 use super::plan_command::{CommandMatch, infer_config, reconstruct_command};
+use crate::judge::Results;
 use crate::judge::signature::RECOVERY_CHECKER;
-use crate::judge::{Overall, Results};
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -254,7 +254,7 @@ impl<'a> ReportContext<'a> {
 
     /// Returns whether the run has a safety or liveness violation.
     pub fn has_violation(&self) -> bool {
-        matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
+        self.results.overall.is_failure()
     }
 
     /// Returns whether the nodes run different services.
