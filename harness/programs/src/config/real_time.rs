@@ -66,7 +66,6 @@ mod tests {
         let programs = ClusterView(&cluster).programs_for_run(RunContext {
             nodes: &nodes,
             seed: 0,
-            plan_format: netsplit_core::config::PROGRAMS_FORMAT,
             config_dir: &cluster.config_dir(),
         });
         assert_eq!(ClusterView(&cluster).candidate_ports(&programs), BTreeSet::from([7000, 8080]));

@@ -32,12 +32,7 @@ fn all_node_names(cluster: &ProgramCluster) -> Vec<String> {
 }
 
 fn node_programs(cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-    ClusterView(cluster).programs_for_run(RunContext {
-        nodes,
-        seed,
-        plan_format: netsplit_core::config::PROGRAMS_FORMAT,
-        config_dir: &cluster.config_dir(),
-    })
+    ClusterView(cluster).programs_for_run(RunContext { nodes, seed, config_dir: &cluster.config_dir() })
 }
 
 #[test]
