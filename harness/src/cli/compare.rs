@@ -32,7 +32,7 @@ use netsplit_report::table::Table;
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::output::{emit_json, emit_json_rows};
 use super::{
-    CliError, Result, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
+    CliError, Result, interrupt, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
     write_file,
 };
 use latency::Latency;

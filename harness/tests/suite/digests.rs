@@ -4,13 +4,13 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use netsplit::plan::{Config, Plan};
+use netsplit::plan::Config;
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit::simulate;
 use netsplit_core::capsule::digest;
 use netsplit_core::plan::case::Case;
 use netsplit_systems::node::monitor::states::{NodeState, StateChange};
-use netsplit_systems::system::{Offer, System};
+use netsplit_systems::system::Offer;
 
 /// The recorded digests. Each line contains a system's name and a prefix of its digest.
 const EXPECTED_DIGESTS: &str = include_str!("digests.txt");
