@@ -15,7 +15,7 @@
 //!     {:process 1, :type :ok,     :f :claim, :value "b"}"#;
 //! let history = formats::read(&history[..], None).expect("the history is valid EDN").history;
 //! let mut findings = Vec::new();
-//! linearizable::claim().check_with_findings(&history, &mut findings);
+//! linearizable::register().check_with_findings(&history, &mut findings);
 //! let context = Context::default().with_object("alias");
 //! assert_eq!(findings[0].title(&context).predicate, "gave the same alias away twice");
 //! ```

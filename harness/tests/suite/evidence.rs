@@ -153,12 +153,14 @@ fn a_fault_that_ends_before_the_load_is_not_tested() {
 }
 
 #[test]
-fn a_capsule_replays_if_only_its_evidence_is_judged_differently() {
+fn a_capsule_of_another_revision_replays_if_its_evidence_is_judged_differently() {
     let dir = tempfile::tempdir().unwrap();
     run_in(dir.path(), &format!("run raft:timeout=3s --workload set --fault crash=n1,at=1s,for=1s {SMALL}"));
     let capsule = fs::read_to_string(dir.path().join("latest/capsule.json")).unwrap();
     assert!(capsule.contains("\"vacuous\""));
 
-    fs::write(dir.path().join("older.json"), capsule.replace("\"vacuous\"", "\"valid\"")).unwrap();
+    let mut older: serde_json::Value = serde_json::from_str(&capsule.replace("\"vacuous\"", "\"valid\"")).unwrap();
+    older["simulator"] = 0.into();
+    fs::write(dir.path().join("older.json"), older.to_string()).unwrap();
     assert_eq!(run_in(dir.path(), "replay older.json").code, 2);
 }

@@ -246,8 +246,8 @@ fn generic_code_does_not_import_the_maelstrom_module() {
 #[test]
 fn the_core_does_not_name_the_engine_or_compose() {
     let core_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("core/src");
-    // The error of a run wraps the engine's error, and a capsule stores the engine's version.
-    let exempt_files = ["simulate/error.rs", "capsule/mod.rs", "capsule/provenance.rs"];
+    // The error of a run wraps the engine's error, and a capsule has the revision of the simulator, which includes the engine.
+    let exempt_files = ["simulate/error.rs", "capsule/migration.rs", "capsule/mod.rs", "capsule/provenance.rs"];
 
     for path in list_files_recursively(&core_dir) {
         let source = fs::read_to_string(&path).expect("source is text").to_lowercase();

@@ -120,11 +120,11 @@ fn a_redirect_succeeds_while_redis_cannot_count_its_click() {
     // Redis exits at its first write, which must be a click.
     let mut case = latest_trial(dir.path()).case;
     case.plan.scripts.iter_mut().for_each(|script| script.retain(|planned| planned.op.f == "read"));
-    let history = Trial::run(case).unwrap().recording.history;
-    let operations = history.operations().unwrap();
-    let mut reads = operations.iter().filter(|read| read.invocation.time.as_millis() >= 3500);
-    assert!(reads.next().unwrap().is_ok(), "the read whose click stops Redis succeeds");
-    assert!(!reads.next().unwrap().is_ok(), "Redis has stopped");
+    let recording = Trial::run(case).unwrap().recording;
+
+    let payloads = recording.contents.pair_with_prefixes(&recording.record.messages);
+    let mut responses = payloads.map(|(_, payload)| String::from_utf8_lossy(payload));
+    assert!(responses.any(|response| response.starts_with("HTTP/1.1 302") && response.contains("effect: unknown")));
 }
 
 #[test]

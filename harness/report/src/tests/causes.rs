@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_checker::Kind;
+
 use crate::Report;
 use crate::facts::account::{self, FactKind};
 use crate::facts::context::ReportContext;
@@ -138,8 +140,8 @@ fn an_account_has_both_messages_that_delivered_one_visit() {
     let messages = context.account().unwrap().messages;
 
     let links = messages.iter().map(|message| [message.from, message.to].map(|host| host_name(&context, host)));
-    let senders: Vec<&str> = links.filter(|[_, to]| *to == "n4").map(|[from, _]| from).collect();
-    assert_eq!(senders, ["n2", "n5", "clients"]);
+    let senders: Vec<&str> = links.filter(|[_, to]| *to == "n5").map(|[from, _]| from).collect();
+    assert_eq!(senders, ["n4", "n2", "clients"]);
 }
 
 #[test]
@@ -163,7 +165,9 @@ fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
 
 #[test]
 fn a_node_that_lost_its_disk_has_restarted() {
-    let results = run_plan("lost-disk").results;
+    let Trial { recording, results, .. } = run_plan("lost-disk");
+    let reads = recording.history.events.iter().filter(|event| &*event.f == "read" && event.kind == Kind::Ok);
+    assert_eq!(reads.map(|read| read.value.to_string()).collect::<Vec<_>>(), ["1", "0"]);
     assert!(results.verdicts.iter().any(|result| result.checker == "monotonic"));
     assert!(results.evidence().all(|(checker, _)| checker != "monotonic"));
 }
@@ -200,8 +204,8 @@ fn a_summary_names_the_deciding_event() {
         ("concurrent-swaps", "and \"…/g1/3\" under \"n__bXQ\" at n3. At 1.581 s, n3 decided to commit #6"),
         ("any-leader", "Lost write:"),
         ("wall-clock-pause", "leader/voter.rs"),
-        ("delayed-original", "stored a count of 3 for #4, after the INCR request that n2 had sent at 5.530 s"),
-        ("repeated-create", "started later but did not see it"),
+        ("delayed-original", "stored a count of 1 for #4, after the INCR request that n2 had sent at 5.145 s"),
+        ("repeated-create", "later but was rejected because it found the old value"),
         ("repeated-create", "With `versions=timestamp`"),
         ("repeated-create", "Lost write:"),
     ] {
