@@ -69,15 +69,7 @@ pub trait Client {
 /// The response to an operation, or the reason why there is none.
 pub(crate) type OpResult = Result<Value, CallError>;
 
-/// A function that performs one operation on a node over HTTP.
-pub type HttpInvokeFn = for<'a> fn(&'a mut http::Client, &'a Arc<str>, &'a Op) -> Invocation<'a>;
-
 /// Creates a client that performs operations over HTTP by calling `invoke`.
-pub fn over_http(net: Net, timeout: Duration, invoke: HttpInvokeFn) -> Box<dyn Client> {
-    http_client(net, timeout, async move |client, node, op| invoke(client, node, op).await)
-}
-
-/// Like [`over_http`], for an async function.
 pub(crate) fn http_client(
     net: Net,
     timeout: Duration,

@@ -102,7 +102,7 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::system::{Level, Offer};
 use rand_chacha::ChaCha8Rng;
 
-pub use client::{Client, Invocation, over_http};
+pub use client::{Client, Invocation};
 use client::{OpResult, http_client};
 pub use guarantee::ConsistencyGuarantee;
 pub use op::{Op, PlannedOp, Script};

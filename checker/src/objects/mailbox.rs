@@ -2,32 +2,20 @@
 //!
 //! If a sender's first message was acknowledged before its second message to the same receiver was sent, the first must
 //! come first in every mailbox that contains both. This is the PRAM order of Lipton and Sandberg 1988, applied to each
-//! pair of nodes. [`Mailbox::delivery_stats`] counts the anomalies that are allowed.
+//! pair of nodes.
 
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
 use crate::finding::Finding;
 use crate::finding::processes::MailboxAnomaly;
-use crate::history::{Operation, PairingError};
+use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for mailboxes. `send` runs on the sending node and takes a unique message, with the receiver as its key.
 /// `read` returns the contacted node's mailbox as a list of `[sender message]` pairs.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Mailbox;
-
-/// Counts of the delivery anomalies that a plain network link is allowed to have.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DeliveryStats {
-    /// The number of acknowledged messages that are missing from the last read of their mailbox.
-    pub lost: u64,
-    /// The number of messages that appear more than once in the last read of their mailbox.
-    pub duplicated: u64,
-    /// The number of adjacent pairs in a mailbox's last read that come from different senders and are out of real-time
-    /// order.
-    pub crossed: u64,
-}
 
 /// The send operations, indexed by receiver and message.
 type SendIndex<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
@@ -134,34 +122,6 @@ fn build_finding(
     Finding::new(anomaly, evidence)
 }
 
-impl Mailbox {
-    /// Counts lost, duplicated and cross-sender reordered messages, which are all allowed. Fails if the history's
-    /// events cannot be paired.
-    pub fn delivery_stats(&self, history: &History) -> Result<DeliveryStats, PairingError> {
-        let operations = history.operations()?;
-        let send_index = index_sends(&operations);
-        let mut last_reads: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
-        for (read, response) in successful_reads(&operations) {
-            last_reads.insert(read.node(), parse_mailbox(response).unwrap_or_default());
-        }
-        let mut stats = DeliveryStats::default();
-        for ((receiver, message), send) in &send_index {
-            let Some(contents) = last_reads.get(receiver) else { continue };
-            let copy_count = contents.iter().filter(|(_, contents)| contents == message).count();
-            stats.lost += u64::from(copy_count == 0 && send.is_ok());
-            stats.duplicated += u64::from(copy_count > 1);
-        }
-        for (receiver, contents) in &last_reads {
-            let is_out_of_order = |pair: &&[(&str, &Value)]| {
-                let [first, second] = [pair[0], pair[1]].map(|(_, message)| send_index.get(&(*receiver, message)));
-                pair[0].0 != pair[1].0 && first.zip(second).is_some_and(|(first, second)| second.precedes(first))
-            };
-            stats.crossed += contents.windows(2).filter(is_out_of_order).count() as u64;
-        }
-        Ok(stats)
-    }
-}
-
 impl Checker for Mailbox {
     fn name(&self) -> &'static str {
         "mailbox"
@@ -194,7 +154,7 @@ impl Checker for Mailbox {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{check_and_summarize, parse_history};
+    use crate::history::notation::check_and_summarize;
 
     const THREE_SENDS: &str = "1@a invoke send c=m1\n1@a ok send c=m1\n1@a invoke send c=m2\n1@a ok send c=m2\n\
                         1@b invoke send c=m3\n1@b ok send c=m3\n";
@@ -218,16 +178,11 @@ mod tests {
     }
 
     #[test]
-    fn allowed_anomalies_are_counted_but_valid() {
-        let verdict_and_stats = |mailbox: &str| {
-            let DeliveryStats { lost, duplicated, crossed } =
-                Mailbox.delivery_stats(&parse_history(&history_with_read(mailbox))).unwrap();
-            (check(mailbox), lost, duplicated, crossed)
-        };
-        assert_eq!(verdict_and_stats("[a m1] [a m2] [b m3]"), ("valid".into(), 0, 0, 0));
-        assert_eq!(verdict_and_stats("[a m2] [b m3]"), ("valid".into(), 1, 0, 0));
-        assert_eq!(verdict_and_stats("[a m1] [a m2] [a m1] [b m3]"), ("valid".into(), 0, 1, 0));
-        assert_eq!(verdict_and_stats("[b m3] [a m1] [a m2]"), ("valid".into(), 0, 0, 1));
+    fn loss_duplication_and_reordering_between_senders_are_valid() {
+        for mailbox in ["[a m1] [a m2] [b m3]", "[a m2] [b m3]", "[a m1] [a m2] [a m1] [b m3]", "[b m3] [a m1] [a m2]"]
+        {
+            assert_eq!(check(mailbox), "valid", "{mailbox}");
+        }
     }
 
     #[test]

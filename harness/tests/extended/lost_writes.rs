@@ -3,6 +3,7 @@
 use std::fs;
 
 use netsplit::judge::Overall;
+use netsplit::pipeline::Trial;
 use netsplit_compare::metrics::anomaly::{self, AnomalyStatus, LOST_WRITE, STALE_READ};
 use netsplit_compare::metrics::freshness::Freshness;
 use serde_json::Value;

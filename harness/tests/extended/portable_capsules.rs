@@ -194,8 +194,8 @@ fn pinned_project() -> Machine {
     Machine::new(&[], build)
 }
 
-/// If this test fails, the engine has changed what programs observe. Increment `SIMULATOR_REVISION`, and record the
-/// capsule again with `netsplit replay pinned.json --run-programs --out DIR`.
+/// If this test fails, a change to the engine is visible to programs. Increment `SIMULATOR_REVISION`, and record the
+/// capsule again as pinned.toml describes.
 #[test]
 fn a_capsule_from_another_build_of_this_revision_replays_identically() {
     let machine = pinned_project();

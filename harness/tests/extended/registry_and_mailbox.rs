@@ -1,12 +1,12 @@
 //! Tests the leader election, name registry and mailbox systems for behavior that their guarantees do not cover or that
 //! only a full run can show.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit::judge::{Overall, check_run};
 use netsplit::plan::Config;
 use netsplit::simulate;
-use netsplit_checker::objects::mailbox::{DeliveryStats, Mailbox};
 use netsplit_checker::objects::single_holder::SingleHolder;
 use netsplit_checker::{Checker, History, Verdict};
 use netsplit_core::plan::case::Case;
@@ -48,9 +48,44 @@ fn partition_causes_two_holders_in_the_available_registry_but_not_with_raft() {
     assert!(!has_two_holders("registry-raft"));
 }
 
+/// Counts the anomalies that a plain network link may have, in the last read of each mailbox.
+#[derive(Debug, Default)]
+struct DeliveryStats {
+    /// The acknowledged messages that are missing.
+    lost: usize,
+    duplicated: usize,
+    /// The adjacent messages that come from different senders and are out of real-time order.
+    crossed: usize,
+}
+
 /// Runs the mailbox system under `nemesis` and returns its delivery statistics.
 fn delivery_stats(nemesis: &str) -> DeliveryStats {
-    Mailbox.delivery_stats(&run_expecting_valid("mailbox", "mail", nemesis, 0)).expect("the history is well formed")
+    let history = run_expecting_valid("mailbox", "mail", nemesis, 0);
+    let operations = history.operations().expect("the history is well formed");
+
+    let mut mailboxes = BTreeMap::new();
+    for read in operations.iter().filter(|operation| operation.f() == "read" && operation.is_ok()) {
+        let entries = read.completion.and_then(|event| event.value.as_list()).expect("a read returns a list");
+        let messages = entries.iter().map(|entry| &entry.as_list().expect("an entry has a sender and a message")[1]);
+        mailboxes.insert(read.node(), messages.collect::<Vec<_>>());
+    }
+
+    let mut stats = DeliveryStats::default();
+    for (receiver, messages) in mailboxes {
+        let sends =
+            operations.iter().filter(|send| send.f() == "send" && send.invocation.key.as_text() == Some(receiver));
+        let sends: BTreeMap<_, _> = sends.map(|send| (&send.invocation.value, send)).collect();
+        for (message, send) in &sends {
+            let copy_count = messages.iter().filter(|other| *other == message).count();
+            stats.lost += usize::from(copy_count == 0 && send.is_ok());
+            stats.duplicated += usize::from(copy_count > 1);
+        }
+        for [first, second] in messages.array_windows().map(|pair| pair.map(|message| sends[message])) {
+            let is_earlier = second.is_ok() && second.completion.is_some_and(|end| end.index < first.index());
+            stats.crossed += usize::from(first.node() != second.node() && is_earlier);
+        }
+    }
+    stats
 }
 
 #[test]

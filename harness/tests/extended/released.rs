@@ -31,7 +31,11 @@ fn application_fails_only_under_its_schedule() {
 #[test]
 fn application_capsules_replay_to_their_verdict() {
     for release in ["b9d494f", "c8a6ded", "21bc792", "a38d9d2"] {
-        let files = StoredFiles::copy(&format!("{release}/application"));
+        // All of these capsules were recorded with the same application.
+        let files = StoredFiles::copy(APPLICATION);
+        let capsule = StoredFiles::copy(release).read("application/capsule.json");
+        std::fs::write(files.path("capsule.json"), capsule).unwrap();
+
         let output = run_expecting_exit(1, &mut files.netsplit("replay capsule.json --run-programs --format json"));
         assert!(output.stdout.contains(r#""verdict":"invalid""#), "{release}: {}", output.combined_output());
     }

@@ -25,7 +25,8 @@ fn read_json(path: &Path) -> Value {
 
 /// Reads the capsule at `path` as netsplit does, and returns it as JSON.
 fn load(path: &Path) -> Value {
-    let (capsule, _) = Capsule::read(path, &Registry::builtin()).unwrap_or_else(|error| panic!("{path:?}: {error}"));
+    let (capsule, _) =
+        Capsule::read(path, &Registry::builtin()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     serde_json::to_value(capsule).expect("a capsule serializes")
 }
 

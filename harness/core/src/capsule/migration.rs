@@ -4,7 +4,7 @@
 //! A format describes only the layout of a plan. Every plan runs on today's simulator, so an earlier behavior survives
 //! only if it is a setting that users can choose.
 //!
-//! | Stored form | Today's form |
+//! | In the file | After the migration |
 //! |---|---|
 //! | Formats 4 to 12 | The same fields. A field that the format lacks has its default value. |
 //! | The capsule's `engine`, which only real programs had | `simulator`, whose numbers continue those of `engine` |

@@ -46,7 +46,7 @@ pub(in crate::cli) fn describe_revision(is_same_run: bool) -> &'static str {
     if is_same_run {
         "Another revision of the simulator recorded this capsule. The digest and the verdict are still the same."
     } else {
-        "Another revision of the simulator recorded this capsule, so the replay differs."
+        "Another revision of the simulator recorded this capsule, and the replay differs."
     }
 }
 

@@ -41,6 +41,10 @@ pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Re
     let results = &result.own.results;
     let is_same = super::matches_capsule(&result.own, &recorded);
     output::emit_json("replay", &print_result(path, &recorded, &result.own, is_same));
+    if recorded.is_from_other_revision() {
+        print_info(super::describe_revision(is_same));
+    }
+
     let line = format!("{:<8} {}", result.kept.label(), result.explain(arguments.keep.as_deref().unwrap_or(path)));
     match result.kept {
         RegressionStatus::Same if arguments.keep.is_some() => {

@@ -11,7 +11,6 @@ use axum::http::{Request, StatusCode};
 use axum::routing::{get, post};
 use http_body_util::Full;
 use netsplit::prelude::*;
-use netsplit::workloads::over_http;
 use netsplit_runtime::net::http;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -87,14 +86,19 @@ const fn system(start: fn(Node) -> NodeFuture) -> System {
     }
 }
 
-pub(super) static WORKLOAD: Workload = read_write(|net, deadline| {
-    over_http(net, deadline, |http, node, op| {
+pub(super) static WORKLOAD: Workload =
+    read_write(|net, deadline| Box::new(ServiceClient(http::Client::new(net, deadline))));
+
+struct ServiceClient(http::Client);
+
+impl Client for ServiceClient {
+    fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
             let number = op.number(0).map(|number| number.to_string());
             let method = if number.is_some() { "PUT" } else { "GET" };
             let request = Request::builder().method(method).uri(format!("/kv/{}", op.key())).header("host", &**node);
             let response =
-                http.call(node, request.body(Full::from(number.unwrap_or_default())).expect("it is one")).await?;
+                self.0.call(node, request.body(Full::from(number.unwrap_or_default())).expect("it is one")).await?;
             match response.status() {
                 StatusCode::OK => {
                     Ok(to_history_value(std::str::from_utf8(response.body()).ok().and_then(|text| text.parse().ok())))
@@ -104,8 +108,8 @@ pub(super) static WORKLOAD: Workload = read_write(|net, deadline| {
                 status => Err(CallError::Lost(status.to_string())),
             }
         })
-    })
-});
+    }
+}
 
 /// A replica's versioned value for a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

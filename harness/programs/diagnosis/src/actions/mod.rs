@@ -39,6 +39,11 @@ impl Completion<'_> {
         self.event.kind == Kind::Ok
     }
 
+    /// Returns whether the response has status 409, and the config does not list it.
+    fn is_conflict(&self) -> bool {
+        !self.is_ok() && self.record.status == Some(409) && !self.record.listed
+    }
+
     fn is_response(&self) -> bool {
         self.is_ok() || self.record.refused
     }
@@ -156,11 +161,6 @@ impl<'r> ActionOutcomes<'r> {
         errors.collect()
     }
 
-    /// Returns whether the response has status 409, and the config does not list it.
-    fn is_conflict(&self, completion: &Completion<'_>) -> bool {
-        !completion.is_ok() && completion.record.status == Some(409) && !completion.record.listed
-    }
-
     /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a
     /// reason.
     fn is_refusal_by_server_error(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
@@ -183,7 +183,7 @@ impl<'r> ActionOutcomes<'r> {
             let responses =
                 completions.iter().filter(is_selected).map(|completion @ Completion { event, record, .. }| {
                     refusals::Response {
-                        is_conflict: self.is_conflict(completion),
+                        is_conflict: completion.is_conflict(),
                         number: record.number,
                         refusal: is_suspect(completion).then(|| record.status.unwrap_or_default()),
                         epoch: self.disturbances.epoch(event.time),
@@ -198,7 +198,7 @@ impl<'r> ActionOutcomes<'r> {
         } else if refusals::is_mostly_refused(&responses(None)) {
             (format!("the action `{name}` was refused most of the time"), last_refusal?)
         } else if refusals::conflicts_for_good(&responses(None)) {
-            let last_conflict = completions.iter().rfind(|completion| self.is_conflict(completion));
+            let last_conflict = completions.iter().rfind(|completion| completion.is_conflict());
             (format!("the action `{name}` got only conflicts after a fault, and none before"), last_conflict?)
         } else {
             return None;
