@@ -1,7 +1,12 @@
 //! Checks that the paths in the handwritten analyses in `results/analyses` exist and that their capsules still load.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
+
+use netsplit::capsule::Capsule;
+use netsplit::registry::Registry;
+use netsplit_core::regressions::plan_variation;
 
 use crate::program::{netsplit, run_expecting_exit};
 
@@ -44,4 +49,21 @@ fn every_capsule_loads_and_runs_no_program_from_outside_the_checkout() {
         let output = run_expecting_exit(64, &mut replay_command).combined_output();
         assert!(output.contains("is not part of this checkout"), "{output}");
     }
+}
+
+/// A request to a node that serves no clients always fails, so such a variation would reproduce any failure to recover.
+#[test]
+fn variations_send_requests_only_to_the_nodes_that_serve_clients() {
+    let path = repo_root().join("results/analyses/valkey/stale.json");
+    let (_, case) = Capsule::read(&path, &Registry::builtin()).unwrap();
+    let servers = case.client_facing_nodes();
+    assert!(servers.len() < case.nodes.len());
+
+    let mut final_nodes = BTreeSet::new();
+    for number in 0..60 {
+        let variation = plan_variation(&case, number);
+        assert!(variation.requests().all(|(node, _)| servers.iter().any(|server| server == node)), "{number}");
+        final_nodes.insert(variation.finale_nodes);
+    }
+    assert!(final_nodes.len() > 1, "some variations exchange the servers");
 }

@@ -128,9 +128,11 @@ fn tolerates_late_messages(case: &Case) -> bool {
 ///
 /// About half of the variations use the identity mapping. So do all plans whose operations mention node names, because
 /// those operations refer to specific nodes, and all plans of an application, whose services are not interchangeable.
+/// Only the nodes that serve clients exchange roles, because the other nodes run other programs.
 pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<String, String> {
     let mut rng = labeled_rng(variation_number, "names of a kept plan's nodes");
-    let mut shuffled_nodes = plan.nodes.clone();
+    let servers = plan.deployment().client_facing_nodes(&plan.nodes);
+    let mut shuffled_servers = servers.clone();
     let mentions_node = |text: &str| plan.nodes.iter().any(|node| text.contains(node.as_str()));
     let op_mentions_node =
         |op: &Op| mentions_node(op.key()) || op.args.iter().any(|arg| mentions_node(&arg.to_string()));
@@ -139,9 +141,12 @@ pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<S
         && rng.random_bool(0.5)
         && !plan.ops().chain(&plan.setup).any(op_mentions_node)
     {
-        shuffled_nodes.shuffle(&mut rng);
+        shuffled_servers.shuffle(&mut rng);
     }
-    plan.nodes.iter().cloned().zip(shuffled_nodes).collect()
+
+    let mut mapping: BTreeMap<_, _> = plan.nodes.iter().map(|node| (node.clone(), node.clone())).collect();
+    mapping.extend(servers.into_iter().zip(shuffled_servers));
+    mapping
 }
 
 /// Renames the nodes throughout the plan. Node names occur in many fields, so the renaming works on the plan's JSON
