@@ -7,6 +7,7 @@ use netsplit_core::registry::Registry;
 use netsplit_learn::playground::Playground;
 
 use super::arguments::OpenArgument;
+use super::output::warn;
 use super::{CliError, Result, run_path, view};
 use crate::browse;
 
@@ -26,7 +27,11 @@ pub(super) struct Arguments {
 pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let read_run = |path: &PathBuf| {
         let path = capsule_path(&run_path::resolve(Some(path))?);
-        super::replay::read_capsule(&path, registry).map(|(_, case)| case)
+        let (capsule, case) = super::replay::read_capsule(&path, registry)?;
+        if capsule.is_from_other_revision() {
+            warn("note: another revision of the simulator recorded this run, so its results here can differ");
+        }
+        Ok::<_, CliError>(case)
     };
     let playground =
         Playground::new(registry, arguments.run.as_ref().map(read_run).transpose()?).map_err(CliError::usage)?;

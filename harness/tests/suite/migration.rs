@@ -184,16 +184,20 @@ fn a_failure_that_is_gone_is_found_in_the_first_variation_that_shows_it() {
     assert_eq!((output.code, &document["verdict"], &document["failure"]), (0, &json!("valid"), &json!("gone")));
 
     let variation = document["variation"].as_u64().unwrap();
-    assert!(replay(&files, file, "").combined_output().contains(&format!("replay {file} --shift {variation}")));
+    assert!(replay(&files, file, "-q").combined_output().contains(&format!("replay {file} --shift {variation}")));
     for number in 1..=variation {
         assert_eq!(replay(&files, file, &format!("--shift {number}")).code == 1, number == variation, "{number}");
     }
 }
 
 #[test]
-fn a_failure_that_no_variation_shows_is_reported_as_gone() {
+fn a_failure_that_no_variation_shows_is_not_called_fixed() {
     let files = StoredFiles::copy("474d74a");
     let output = replay(&files, "capsules/quorum-lww.json", "");
     assert_eq!(output.code, 0);
-    assert!(output.combined_output().contains("neither in this run nor in 59 variations"), "{}", output.stdout);
+    assert!(output.combined_output().contains("None of 59 variations"), "{}", output.stdout);
+
+    // The design still has its bug, which this plan no longer triggers.
+    let output = replay(&files, "capsules/quorum-lww.json", "--keep test.json").combined_output();
+    assert!(output.contains("The bug does not occur in this run") && !output.contains("fixed"), "{output}");
 }

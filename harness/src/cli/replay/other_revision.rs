@@ -4,18 +4,22 @@
 //! failure, which the variations of a regression test often bring back.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use netsplit_core::capsule::{Bug, Capsule};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{recorded_signature, search_variations};
 use netsplit_core::rerun_command::{Launcher, path_argument};
+use netsplit_core::text::format_count;
 
 use super::failure::FailureStatus;
 use super::{load_scenario, matches_capsule, print_result};
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::shrink_progress::with_progress;
 use crate::cli::{Result, cpu_count};
+
+const SEARCH_TEXT: &str = "looking for the recorded failure in variations of the run";
 
 /// Prints the result of `trial`, which replays the capsule at `path`, and returns the exit code of its verdict.
 pub(super) fn report(path: &Path, capsule: &Capsule, trial: &Trial, registry: &Registry) -> Result<u8> {
@@ -27,14 +31,11 @@ pub(super) fn report(path: &Path, capsule: &Capsule, trial: &Trial, registry: &R
     document["failure"] = status.as_str().into();
     match status {
         FailureStatus::Same(_) | FailureStatus::NoFailure if is_same => {}
-        FailureStatus::Gone | FailureStatus::Inconclusive => {
-            document["variation"] = find_recorded_failure(path, registry)?.into();
-        }
-        FailureStatus::Different { .. } => {
-            print_important(&status.describe());
-            document["variation"] = find_recorded_failure(path, registry)?.into();
-        }
+        FailureStatus::Gone => print_important("The recorded failure does not occur in this run."),
         _ => print_important(&status.describe()),
+    }
+    if matches!(status, FailureStatus::Gone | FailureStatus::Inconclusive | FailureStatus::Different { .. }) {
+        document["variation"] = find_recorded_failure(path, registry)?.into();
     }
 
     output::emit_json("replay", &document);
@@ -57,31 +58,30 @@ fn find_recorded_failure(path: &Path, registry: &Registry) -> Result<Option<u64>
     let (capsule, case) = match load_scenario(path, registry) {
         Ok(scenario) => scenario,
         Err(error) => {
-            let reason = error.message;
-            print_important(&format!("The recorded failure does not occur, and no variation can run: {reason}"));
+            print_important(&format!("No variation of the run can be tried: {}", error.message));
             return Ok(None);
         }
     };
 
     let bug = Bug { signature: recorded_signature(path, &capsule), ..Bug::default() };
-    let search = with_progress("looking for the recorded failure in variations of the run", |_| {
-        search_variations(&Trial::run(case)?, &bug, cpu_count(), &|| ())
+    let run_count = AtomicUsize::new(0);
+    let search = with_progress(SEARCH_TEXT, |progress| {
+        search_variations(&Trial::run(case)?, &bug, cpu_count(), &|| {
+            let runs = format_count(run_count.fetch_add(1, Ordering::Relaxed) + 1, "run");
+            progress.set_text(format!("{SEARCH_TEXT}: {runs}"));
+        })
     })?;
     let Some((number, variation)) = search.reproduction else {
-        print_important(&format!(
-            "The recorded failure occurs neither in this run nor in {} variations.",
-            search.runs - 1
-        ));
+        print_important(&format!("None of {} variations of the run shows the recorded failure.", search.runs - 1));
         return Ok(None);
     };
 
     // Without its results.json, a capsule does not say which failure it had.
-    let failure = match &bug.signature {
-        Some(signature) => format!("shows it ({signature})"),
+    let result = match &bug.signature {
+        Some(signature) => format!("shows the recorded failure, {signature}"),
         None => variation.signatures().first().map_or("fails".to_owned(), |found| format!("fails with {found}")),
     };
     let command = Launcher::current().command(&format!("replay {} --shift {number}", path_argument(path)));
-    print_important(&format!("The recorded failure does not occur in this run, but variation {number} {failure}:"));
-    output::print_verbatim(&format!("  {command}"));
+    print_important(&format!("Variation {number} of the run {result}; to see it, run `{command}`"));
     Ok(Some(number))
 }

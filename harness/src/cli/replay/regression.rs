@@ -48,7 +48,7 @@ pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Re
     let line = format!("{:<8} {}", result.kept.label(), result.explain(arguments.keep.as_deref().unwrap_or(path)));
     match result.kept {
         RegressionStatus::Same if arguments.keep.is_some() => {
-            print_info("The bug is fixed: it does not occur in this run or in any variation of it.");
+            print_info("The bug does not occur in this run or in any variation of it.");
         }
         RegressionStatus::Same => {
             print_info("The replay is identical to the recorded run, and no variation reproduces the bug.");
