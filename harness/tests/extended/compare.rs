@@ -93,7 +93,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
             page.contains(&format!("href=\"{name}/report.html\"")) && out_dir.join(name).join("report.html").is_file()
         );
         run_expecting_exit(1, netsplit().arg("replay").arg(out_dir.join(name)).current_dir(&dir));
-        let history = std::fs::read_to_string(out_dir.join(name).with_extension("jsonl")).unwrap();
+        let history = std::fs::read_to_string(out_dir.join(name).join("history.jsonl")).unwrap();
         assert!(history.matches("\"invoke\"").count() <= max_operations, "the example is not shrunk: {history}");
     }
 }

@@ -22,10 +22,7 @@ const COMMANDS: &[(&str, &[&str])] = &[
     ("shrink runs/latest --out o", &["o/index.html", "o/redis-stale-cache-register-none-0-shrunk/history.csv"]),
     ("replay runs/latest --out o", &["o/report.md", "o/nodes/n1/notes.txt"]),
     ("replay runs/latest --keep o/test.json", &["o/test.json"]),
-    (
-        "compare crdt --out o",
-        &["o/compare.html", "o/metrics.csv", "o/compare-runs/a.txt", "o/crdt-lost/report.md", "o/crdt-lost.jsonl"],
-    ),
+    ("compare crdt --out o", &["o/compare.html", "o/metrics.csv", "o/compare-runs/a.txt", "o/crdt-lost/report.md"]),
     ("campaign --out o", &["o/index.html", "o/summary.md", "o/campaign.json", "o/runs.jsonl", "o/issues/001.md"]),
     ("campaign --resume --out o", &["o/campaign.json", "o/junit.xml"]),
     ("merge shard --out o", &["o/index.html", "o/results.json", "o/findings/notes.md"]),

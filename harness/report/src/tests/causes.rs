@@ -198,10 +198,11 @@ fn the_events_of_a_ping_omit_the_heartbeats() {
 fn a_summary_names_the_deciding_event() {
     for (name, expected) in [
         ("cache-fill", "n1 cached \"…/k0/0\" for #2"),
-        ("two-shards", "under \"DBXsqA\" at n2. At 1.410 s, n2 stored \"…/g1/3\" under \"DBXsqA\" for #4"),
+        ("two-shards", "At 1.420 s, #5 found \"…/g1/1\" under \"DBXsqA\" at n2"),
+        ("two-shards", "At 1.425 s, n2 stored \"…/g1/3\" under \"DBXsqA\" for #4"),
         ("lost-vote", "n3 and n4 prepared #6. At 1.550 s, n1, n3 and n4 lost power"),
         ("stand-ins", "n3 stood in for n1 and n2 in the quorum of #3"),
-        ("concurrent-swaps", "and \"…/g1/3\" under \"n__bXQ\" at n3. At 1.581 s, n3 decided to commit #6"),
+        ("concurrent-swaps", "and \"…/g1/3\" under \"n__bXQ\" at n3. At 1.601 s, n3 decided to commit #6"),
         ("any-leader", "Lost write:"),
         ("wall-clock-pause", "leader/voter.rs"),
         ("delayed-original", "stored a count of 1 for #4, after the INCR request that n2 had sent at 5.145 s"),

@@ -49,7 +49,7 @@ pub(super) fn may_write(path: &Path, labels: &[&str]) -> bool {
     let has_prefix = |label: &&str| {
         path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(dir_name(label, "").as_bytes()))
     };
-    labels.iter().any(has_prefix) && path.extension().is_none_or(|extension| extension == "jsonl")
+    labels.iter().any(has_prefix) && path.extension().is_none()
 }
 
 /// Writes the files of each anomaly. With `--format json`, this also prints each anomaly.
