@@ -79,7 +79,7 @@ mod main_crate {
 
     values_exist!(Design::with_loss_reasons, Unavailable::NoEffect, Registry::builtin, Case::generate, Trial::run);
     values_exist!(|design: Design, reads: &'static Parameter<&'static str>| design.with_parameter(reads));
-    values_exist!(|| Parameter::choice("reads", "local", &["local", "primary"]).about("The node that answers."));
+    values_exist!(|| Parameter::choice("reads", "local", &["local", "primary"]).about("The node that responds."));
     values_exist!(|trial: Trial| trial.results.digest);
 
     fields_exist!(Config: system, time_limit);

@@ -48,7 +48,7 @@ fn capsules_replay_to_their_verdict() {
         let files = StoredFiles::copy(release);
         for entry in fs::read_dir(files.path("capsules")).unwrap() {
             let path = entry.unwrap().path();
-            // `migration.rs` tests what happens to such a capsule.
+            // `migration.rs` tests the replay of such a capsule.
             if TIMING_DEPENDENT.iter().any(|(other, file)| *other == release && path.ends_with(file)) {
                 continue;
             }
