@@ -100,6 +100,6 @@ fn a_create_at_a_stale_node_must_not_undo_updates() {
 
         // The clocks agree, so the design has no excuse for such a loss.
         let results = with_updates_undone(fixed).results;
-        assert!(results.evidence().any(|(checker, _)| checker == "durable"), "{system}");
+        assert_eq!(results.evidence().next().map(|(checker, _)| checker), Some("durable"), "{system}");
     }
 }

@@ -1,9 +1,10 @@
 //! Starts small runs from the command line, and loads them again.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use netsplit::capsule::Capsule;
-use netsplit::checker::Kind;
+use netsplit::checker::{Kind, Value};
 use netsplit::judge::check_run;
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
@@ -21,12 +22,25 @@ pub(crate) fn latest_trial(dir: &Path) -> Trial {
     Trial::run(case).expect("the run is simulated")
 }
 
-/// Forges a run of a link shortener in which the final reads return the URL that the setup created, and checks it again.
+/// Forges a run of a link shortener in which every accepted create undoes the earlier updates of its link, as far as the
+/// final reads show, and checks it again.
 pub(crate) fn with_updates_undone(Trial { case, mut recording, .. }: Trial) -> Trial {
-    for event in &mut recording.history.events {
-        let is_final_read = event.time >= case.settled_at() && event.kind == Kind::Ok && &*event.f == "read";
-        if is_final_read && let Some(create) = case.setup.iter().find(|op| op.key_value() == event.key) {
-            event.value = create.value();
+    let mut created_urls = BTreeMap::new();
+    for event in recording.history.events.iter_mut().filter(|event| event.kind == Kind::Ok) {
+        let key = event.key.to_string();
+        match &*event.f {
+            "create" if matches!(event.value, Value::Text(_)) => {
+                created_urls.insert(key, event.value.clone());
+            }
+            "write" => {
+                created_urls.remove(&key);
+            }
+            "read" if event.time >= case.settled_at() => {
+                if let Some(url) = created_urls.get(&key) {
+                    event.value = url.clone();
+                }
+            }
+            _ => {}
         }
     }
     Trial { results: check_run(&case, &recording), case, recording }
