@@ -30,7 +30,7 @@ use netsplit_input::untrusted::shell_quote;
 use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
-use super::output::{emit_json, emit_json_rows};
+use super::output::{self, emit_json, emit_json_rows};
 use super::{
     CliError, Result, interrupt, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
     write_file,
@@ -217,6 +217,9 @@ impl<'a> Comparison<'a> {
             Some(path) => Study::read(path).map_err(CliError::usage)?,
             None => Study::default(),
         };
+        for note in &study.notes {
+            output::warn(&format!("note: {note}"));
+        }
 
         let columns = systems::resolve(arguments, &study, registry)?;
         let settings = arguments.settings(&study, &columns, registry)?;

@@ -89,6 +89,8 @@ pub struct Study {
     pub traffic: Option<Traffic>,
     /// What a design must achieve.
     pub requirements: Vec<Requirement>,
+    /// Remarks about values that can be read in two ways.
+    pub notes: Vec<String>,
 }
 
 /// A study that cannot be read. The message has the file, the line and the fix.
@@ -140,6 +142,10 @@ impl Study {
         };
         let traffic = find("workload").map(deployment::read_traffic).transpose()?;
         let nemeses = find("nemeses").map_or_default(Entry::items);
+        let with_comma = nemeses.iter().filter(|entry| entry.scalar().is_some_and(|text| text.contains(',')));
+        let to_note = |entry: &Entry<'_>| {
+            format!("line {}: a comma in `nemeses` separates entries; use `+` to combine faults", entry.line())
+        };
 
         let requirements = find("require")
             .map(|table| requirement::read(table, regions.as_ref(), traffic))
@@ -154,6 +160,7 @@ impl Study {
         }
 
         Ok(Study {
+            notes: with_comma.take(1).map(to_note).collect(),
             systems: find("systems").map(systems::read).transpose()?.unwrap_or_default(),
             nodes,
             seeds: find("seeds").map(|seeds| seeds.integer(1..=MAX_SEEDS)).transpose()?,

@@ -45,6 +45,7 @@ fn the_labels_of_a_sweep_name_the_values_that_differ() {
 fn a_comma_separates_nemeses_as_in_the_flag() {
     let study = Study::parse("nemeses = ['partition, crash', 'pause+crash']").unwrap();
     assert_eq!(study.nemeses, ["partition", "crash", "pause+crash"]);
+    assert_eq!(study.notes.len(), 1);
 }
 
 #[test]
