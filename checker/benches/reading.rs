@@ -1,8 +1,8 @@
 //! Benchmarks parsing and checking a history that is already in memory:
 //! `cargo bench -p netsplit-checker --bench reading`.
 //!
-//! Each row shows the CPU time to parse and check a history, first with [`formats::read`] and then with
-//! [`formats::read_plain`]. Arguments after `--` select rows by substring.
+//! Each row shows the CPU time to parse a history, to append its events to a new history, to check it, and to find the
+//! evidence for a pass. Arguments after `--` select rows by substring.
 //!
 //! To compare two builds, set `NETSPLIT_OLD` and `NETSPLIT_NEW` to the paths of two `netsplit` binaries. The binaries
 //! take turns checking the same files, and the benchmark also prints their CPU time, the speedup and their peak memory.
@@ -11,13 +11,13 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Arc;
 use std::time::Duration;
 
 use cpu_time::ProcessTime;
-use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
+use netsplit_checker::formats::{self, Format, Limits};
+use netsplit_checker::judge::{self, Interpretation};
 use netsplit_checker::linearizable::Options;
-use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
+use netsplit_checker::{Actor, Event, History, Kind, Value, Verdict};
 
 #[path = "drawn/register.rs"]
 mod register;
@@ -28,30 +28,30 @@ const ROUNDS: usize = 5;
 /// Generates a history that adds `element_count` elements to a set and then reads the whole set `read_count` times.
 fn polled_set_history(element_count: i64, read_count: usize) -> History {
     let full_set = Value::list((0..element_count).map(Value::Int));
-    let mut events = Vec::new();
-    let mut push = |process, kind, f: &str, value| {
-        let (index, f) = (events.len() as u64, Arc::from(f));
-        let (time, process) = (Duration::from_micros(index), Actor::Process(process));
-        events.push(Event { index, time, process, node: None, kind, f, key: Value::Nil, value, error: None });
+    let mut history = History::default();
+    let mut push = |process, kind, f: &str, value: &Value| {
+        let index = history.len() as u64;
+        let time = Duration::from_micros(index);
+        history.push(Event { index, time, value, ..Event::new(Actor::Process(process), kind, f) });
     };
     for element in 0..element_count {
-        push(0, Kind::Invoke, "add", Value::Int(element));
-        push(0, Kind::Ok, "add", Value::Int(element));
+        push(0, Kind::Invoke, "add", &Value::Int(element));
+        push(0, Kind::Ok, "add", &Value::Int(element));
     }
     for _ in 0..read_count {
-        push(1, Kind::Invoke, "read", Value::Nil);
-        push(1, Kind::Ok, "read", full_set.clone());
+        push(1, Kind::Invoke, "read", &Value::Nil);
+        push(1, Kind::Ok, "read", &full_set);
     }
-    History { events }
+    history
 }
 
 /// Formats the history as CSV with one row per operation, including its start and end, as a test script would.
 fn to_csv_table(history: &History) -> Vec<u8> {
     let mut rows = b"start,end,client,op,key,value\n".to_vec();
     for operation in history.operations().expect("the history was generated with paired events") {
-        let (start, end) = (operation.invoked_at, operation.completed_at.expect("all operations completed"));
-        let (event, result) = (operation.invocation, &history.events[end].value);
-        let [key, result] = [&event.key, result].map(|value| value.to_string().replace("nil", "").replace('"', ""));
+        let (start, end) = (operation.invoked_at(), operation.completed_at().expect("all operations completed"));
+        let (event, result) = (operation.invocation(), history.event(end).value);
+        let [key, result] = [event.key, result].map(|value| value.to_string().replace("nil", "").replace('"', ""));
         writeln!(rows, "{start},{end},{},{},{key},{result}", operation.process(), event.f)
             .expect("writing to a vector cannot fail");
     }
@@ -82,28 +82,27 @@ fn millis(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1e3
 }
 
+/// Returns the result of `work`, and its CPU time in milliseconds.
+fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
+    let start_time = ProcessTime::now();
+    let result = work();
+    (result, millis(start_time.elapsed()))
+}
+
 fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
     let limits = Limits { memory_bytes: u64::MAX, ..Limits::default() };
-    let start_time = ProcessTime::now();
-    let history = formats::read_with_limits(bytes, Some(format), limits).expect("the history was just written").history;
-    let read_time = start_time.elapsed();
-    let verdict = judge::judge(model, None, &history, Options::default()).expect("a known model").verdict;
-    let total_time = start_time.elapsed();
-    drop(history);
-    let start_time = ProcessTime::now();
-    let compact_history = formats::read_plain(bytes, Some(format), limits, DecompressionLimits::default())
-        .expect("the history supports the fast reader");
-    let fast_read_time = start_time.elapsed();
-    let fast_result = netsplit_checker::judge::compact::judge(model, None, &compact_history, Options::default())
-        .expect("the history supports the fast reader");
-    let fast_total_time = start_time.elapsed();
-    assert_eq!(verdict, fast_result.verdict);
+    let (imported, read_ms) = timed(|| formats::read_with_limits(bytes, Some(format), limits));
+    let history = imported.expect("the history was just written").history;
+    let (_, append_ms) = timed(|| history.events().collect::<History>());
+
+    let (judgement, check_ms) = timed(|| judge::judge(model, None, &history, Options::default()));
+    assert_eq!(judgement.expect("a known model").verdict, Verdict::VALID);
+
+    let interpretation = Interpretation::new(model, None, &history);
+    let (_, evidence_ms) = timed(|| interpretation.facts(None).evidence().reads);
     println!(
-        "{name:<42} {format:<6} {:>8.0} ms ({:>8.0} ms reading); fast reader {:>6.0} ms ({:>6.0} ms reading)",
-        millis(total_time),
-        millis(read_time),
-        millis(fast_total_time),
-        millis(fast_read_time),
+        "{name:<42} {format:<6} read {read_ms:>6.0} ms, append {append_ms:>4.0} ms, check {check_ms:>4.0} ms, \
+         evidence {evidence_ms:>4.0} ms"
     );
 }
 

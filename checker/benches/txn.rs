@@ -1,8 +1,7 @@
 //! Benchmarks the search for all anomalies in list-append histories of several sizes. The time should grow linearly
 //! with the number of transactions.
 
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use netsplit_checker::{Actor, Event, History, Kind, Value, txn};
 
@@ -22,12 +21,12 @@ fn generate_history(txn_count: usize, inject_stale_reads: bool) -> History {
         rng_state % bound
     };
     let mut lists: Vec<(i64, Vec<Value>)> = (0..).take(10).map(|key| (key, Vec::new())).collect();
-    let (mut next_key, mut pending_txns, mut events) = (10, Vec::new(), Vec::new());
+    let (mut next_key, mut pending_txns, mut history) = (10, Vec::new(), History::default());
     for txn_index in 0..txn_count {
         let client = txn_index as u64 % CLIENTS;
         if pending_txns.len() as u64 == CLIENTS {
             let (client, value) = pending_txns.remove(0);
-            push_event(&mut events, client, Kind::Ok, value);
+            push_event(&mut history, client, Kind::Ok, &value);
         }
         let mut request_ops = Vec::new();
         let mut response_ops = Vec::new();
@@ -54,27 +53,17 @@ fn generate_history(txn_count: usize, inject_stale_reads: bool) -> History {
                 next_key += 1;
             }
         }
-        push_event(&mut events, client, Kind::Invoke, Value::list(request_ops));
+        push_event(&mut history, client, Kind::Invoke, &Value::list(request_ops));
         pending_txns.push((client, Value::list(response_ops)));
     }
     for (client, value) in pending_txns {
-        push_event(&mut events, client, Kind::Ok, value);
+        push_event(&mut history, client, Kind::Ok, &value);
     }
-    History { events }
+    history
 }
 
-fn push_event(events: &mut Vec<Event>, client: u64, kind: Kind, value: Value) {
-    events.push(Event {
-        index: events.len() as u64,
-        time: Duration::ZERO,
-        process: Actor::Process(client),
-        node: None,
-        kind,
-        f: Arc::from("txn"),
-        key: Value::Nil,
-        value,
-        error: None,
-    });
+fn push_event(history: &mut History, client: u64, kind: Kind, value: &Value) {
+    history.push(Event { index: history.len() as u64, value, ..Event::new(Actor::Process(client), kind, "txn") });
 }
 
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]

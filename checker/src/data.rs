@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::models::register::CLEAR_OPERATION;
 use crate::objects::counter::update_amount;
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 /// What the operations of a workload mean.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,8 +36,6 @@ pub(crate) struct Object<'h> {
     pub(crate) writes: Vec<Write<'h>>,
     /// The number of claims, with any outcome.
     pub(crate) claim_count: usize,
-    /// The earliest time at which a write was acknowledged or read.
-    pub(crate) first_known_at: Option<usize>,
     /// The value of a counter before its first update.
     initial_count: i128,
     /// The positions in `writes` of each value of a register.
@@ -72,6 +70,73 @@ pub fn is_acknowledged(write: &Operation<'_>) -> bool {
     write.accepted_response().is_some()
 }
 
+/// Returns the time at which the system confirmed that a write took effect.
+pub(crate) fn acknowledged_at(write: &Operation<'_>) -> Option<usize> {
+    write.completed_at().filter(|_| is_acknowledged(write))
+}
+
+/// What an operation did to one key.
+#[derive(Clone, Copy)]
+pub(crate) enum Access<'h> {
+    /// A successful read of this value.
+    Read(&'h Value),
+    /// A write that may have taken effect. See [`Write`] for the fields.
+    Write { value: &'h Value, expected: Option<&'h Value> },
+}
+
+/// Calls `visit` with the key of each access of `operation`. Unless `initial` is nil, a read of nil has no result.
+pub(crate) fn for_each_access<'h>(
+    kind: DataType,
+    initial: &Value,
+    operation: &Operation<'h>,
+    mut visit: impl FnMut(&'h Value, Access<'h>),
+) {
+    let has_result = |value: &Value| initial.is_nil() || !value.is_nil();
+
+    match operation.f() {
+        "txn" => {
+            if !operation.had_no_effect() {
+                let function = if kind == DataType::List { "append" } else { "w" };
+                for (key, value) in transaction_steps(operation.argument(), function) {
+                    visit(key, Access::Write { value, expected: None });
+                }
+            }
+            let reads = transaction_steps(operation.response().unwrap_or(&Value::Nil), "r");
+            for (key, value) in reads.filter(|(_, value)| has_result(value)) {
+                visit(key, Access::Read(value));
+            }
+        }
+        "read" => {
+            let value = operation.response().map(|response| response.as_refused().unwrap_or(response));
+            if let Some(value) = value.filter(|value| has_result(value)) {
+                visit(operation.key(), Access::Read(value));
+            }
+        }
+        _ => {
+            if let Some(write) = decode_write(kind, operation).filter(|_| !operation.had_no_effect()) {
+                visit(operation.key(), write);
+            }
+        }
+    }
+}
+
+/// Returns the write that `operation` attempts, if it is a write of the data type.
+fn decode_write<'h>(kind: DataType, operation: &Operation<'h>) -> Option<Access<'h>> {
+    let argument = operation.argument();
+    let (value, expected) = match (kind, operation.f()) {
+        (DataType::Register, "write" | "retarget") | (DataType::Set, "add") => (argument, None),
+        (DataType::Register, "create" | "claim") => (argument, Some(&Value::Nil)),
+        (DataType::Register, "delete" | CLEAR_OPERATION) => (&Value::Nil, None),
+        (DataType::Register, "cas") => {
+            let [old, new] = argument.as_list()? else { return None };
+            (new, Some(old))
+        }
+        (DataType::Counter, _) if update_amount(operation).is_some_and(|amount| amount != 0) => (argument, None),
+        _ => return None,
+    };
+    Some(Access::Write { value, expected })
+}
+
 impl<'h> Data<'h> {
     /// Decodes `operations`, and ignores those that do not belong to the data type. The final reads begin at the history
     /// index `settled_from`.
@@ -89,21 +154,20 @@ impl<'h> Data<'h> {
         let mut data = Data { kind, objects: BTreeMap::new() };
         for &operation in operations {
             let is_settled = operation.index() >= settled_from;
-            if operation.f() == "txn" {
-                data.add_transaction(operation, is_settled);
-            } else {
-                data.objects.entry(operation.key()).or_default().add(kind, operation, is_settled);
+            if operation.f() != "txn" {
+                data.objects.entry(operation.key()).or_default().claim_count += usize::from(operation.f() == "claim");
             }
+            for_each_access(kind, initial, &operation, |key, access| {
+                data.objects.entry(key).or_default().add(operation, access, is_settled);
+            });
         }
 
         for object in data.objects.values_mut() {
             object.initial_count = initial.as_int().unwrap_or(0).into();
-            object.reads.retain(|read| initial.is_nil() || !read.value.is_nil());
             if kind == DataType::Register {
                 object.index_values();
                 object.note_first_reads();
             }
-            object.first_known_at = object.writes.iter().map(|write| write.known_at).min();
         }
         data
     }
@@ -111,18 +175,6 @@ impl<'h> Data<'h> {
     /// Returns the acknowledged writes. Creating an existing link again is not a write.
     pub fn acknowledged_writes(&self) -> impl Iterator<Item = Operation<'h>> {
         self.objects.values().flat_map(Object::acknowledged_writes).map(|write| write.operation)
-    }
-
-    fn add_transaction(&mut self, operation: Operation<'h>, is_settled: bool) {
-        let function = if self.kind == DataType::List { "append" } else { "w" };
-        for (key, element) in transaction_steps(operation.argument(), function) {
-            self.objects.entry(key).or_default().add_write(operation, element, None);
-        }
-
-        let Some(response) = operation.response() else { return };
-        for (key, value) in transaction_steps(response, "r") {
-            self.objects.entry(key).or_default().reads.push(Read { operation, value, is_settled });
-        }
     }
 }
 
@@ -138,39 +190,15 @@ pub fn transaction_steps<'v>(
 }
 
 impl<'h> Object<'h> {
-    fn add(&mut self, kind: DataType, operation: Operation<'h>, is_settled: bool) {
-        let argument = operation.argument();
-        self.claim_count += usize::from(operation.f() == "claim");
-
-        match (kind, operation.f()) {
-            (_, "read") => {
-                if let Some(value) = operation.response() {
-                    self.reads.push(Read { operation, value: value.as_refused().unwrap_or(value), is_settled });
-                }
+    fn add(&mut self, operation: Operation<'h>, access: Access<'h>, is_settled: bool) {
+        match access {
+            Access::Read(value) => self.reads.push(Read { operation, value, is_settled }),
+            Access::Write { value, expected } => {
+                let acknowledged_at = acknowledged_at(&operation);
+                let known_at = acknowledged_at.unwrap_or(NEVER);
+                let began_at = operation.invoked_at();
+                self.writes.push(Write { operation, value, expected, began_at, acknowledged_at, known_at });
             }
-            (DataType::Register, "write" | "retarget") | (DataType::Set, "add") => {
-                self.add_write(operation, argument, None);
-            }
-            (DataType::Register, "create" | "claim") => self.add_write(operation, argument, Some(&Value::Nil)),
-            (DataType::Register, "delete" | CLEAR_OPERATION) => self.add_write(operation, &Value::Nil, None),
-            (DataType::Register, "cas") => {
-                if let Some([old, new]) = argument.as_list() {
-                    self.add_write(operation, new, Some(old));
-                }
-            }
-            (DataType::Counter, _) if update_amount(&operation).is_some_and(|amount| amount != 0) => {
-                self.add_write(operation, argument, None);
-            }
-            _ => {}
-        }
-    }
-
-    fn add_write(&mut self, operation: Operation<'h>, value: &'h Value, expected: Option<&'h Value>) {
-        let acknowledged_at = if is_acknowledged(&operation) { operation.completed_at } else { None };
-        if acknowledged_at.is_some() || operation.outcome() == Outcome::Info {
-            let known_at = acknowledged_at.unwrap_or(NEVER);
-            let began_at = operation.invoked_at;
-            self.writes.push(Write { operation, value, expected, began_at, acknowledged_at, known_at });
         }
     }
 
@@ -219,9 +247,7 @@ impl<'h> Object<'h> {
     pub(crate) fn final_reads(&self) -> Vec<&Read<'h>> {
         let mut readers = BTreeSet::new();
         let mut reads: Vec<&Read<'h>> = self.reads.iter().rev().filter(|read| read.is_settled).collect();
-        reads.retain(|Read { operation, .. }| {
-            readers.insert(operation.invocation.node.as_deref().ok_or(operation.process()))
-        });
+        reads.retain(|Read { operation, .. }| readers.insert(operation.invocation().node.ok_or(operation.process())));
         reads.reverse();
         reads
     }
@@ -265,7 +291,7 @@ impl Write<'_> {
 
 impl Read<'_> {
     pub(crate) fn completed_at(&self) -> usize {
-        self.operation.completed_at.expect("a successful read has completed")
+        self.operation.completed_at().expect("a successful read has completed")
     }
 
     /// Returns whether the read returned `value`, or a list that contains it.

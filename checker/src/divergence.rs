@@ -24,7 +24,7 @@ fn find(key: &Value, object: &Object<'_>) -> Option<Evidence> {
         let mut unfinished = object
             .writes
             .iter()
-            .filter(|write| write.acknowledged_at.is_none_or(|time| time > first.operation.invoked_at));
+            .filter(|write| write.acknowledged_at.is_none_or(|time| time > first.operation.invoked_at()));
         unfinished.any(|write| read.returned(write.value) != first.returned(write.value))
     };
     let second = reads

@@ -25,9 +25,8 @@ impl Hasher for WordHasher {
             self.write_u64(u64::from_le_bytes(*word));
         }
         if !rest.is_empty() {
-            let mut padded_word = [0; 8];
-            padded_word[..rest.len()].copy_from_slice(rest);
-            self.write_u64(u64::from_le_bytes(padded_word));
+            // For a short name, this is faster than a call of `memcpy`.
+            self.write_u64(rest.iter().rev().fold(0, |word, &byte| word << 8 | u64::from(byte)));
         }
     }
 

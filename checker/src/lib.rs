@@ -21,7 +21,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`history`] | Events, operations and values, with linting, statistics and a compact representation |
+//! | [`history`] | Events, operations and values, with linting and statistics |
 //! | [`formats`] | Parsers for histories from Jepsen, Maelstrom, Porcupine and other tools |
 //! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
 //! | [`models`] | Sequential specifications, such as register, queue and stack |
@@ -77,7 +77,7 @@ pub mod stale_reads;
 pub mod txn;
 pub mod verdict;
 
-pub use history::{Actor, CompactHistory, Event, History, Kind, Operation, Outcome, Value};
+pub use history::{Actor, Event, History, Kind, Operation, Outcome, Value};
 pub use limits::Limits;
 pub use linearizable::Linearizable;
 pub use verdict::{Cause, Checker, Evidence, Verdict};

@@ -99,7 +99,7 @@ pub fn find<'h>(data: &Data<'h>) -> Losses<'h> {
         }
     }
 
-    losses.lost.sort_by_key(|loss| loss.write.invoked_at);
+    losses.lost.sort_by_key(|loss| loss.write.invoked_at());
     losses
 }
 
@@ -111,7 +111,7 @@ fn fates(kind: DataType, object: &Object<'_>, read: &Read<'_>) -> Vec<Fate> {
         DataType::Register => &in_register(object, read),
     };
 
-    let precedes_read = |write: &Write<'_>| write.acknowledged_at < Some(read.operation.invoked_at);
+    let precedes_read = |write: &Write<'_>| write.acknowledged_at < Some(read.operation.invoked_at());
     object.acknowledged_writes().map(|write| if precedes_read(write) { fate_of(write) } else { Fate::Hidden }).collect()
 }
 

@@ -40,7 +40,7 @@ pub fn find<'h>(data: &Data<'h>) -> StaleReads<'h> {
 
 fn in_counter(object: &Object<'_>) -> impl FnMut(&Read<'_>) -> bool {
     let lowest_counts = object.lowest_counts();
-    move |read| last_before(&lowest_counts, read.operation.invoked_at) > Some(read.count())
+    move |read| last_before(&lowest_counts, read.operation.invoked_at()) > Some(read.count())
 }
 
 /// A read is stale if a known write began after every write that can have supplied its value.
@@ -56,7 +56,7 @@ fn in_register<'h>(object: &Object<'h>) -> impl FnMut(&Read<'h>) -> bool {
 
         // Every write is newer than the initial nil. A value without a source is a different anomaly.
         let has_source = source_known_at.is_some() || read.value.is_nil();
-        has_source && last_before(&newest_known, read.operation.invoked_at) > source_known_at
+        has_source && last_before(&newest_known, read.operation.invoked_at()) > source_known_at
     }
 }
 

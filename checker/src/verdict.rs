@@ -10,7 +10,7 @@ use crate::data::DataType;
 use crate::finding::{Finding, append_findings};
 use crate::history::PairingError;
 use crate::linearizable::Engine;
-use crate::{CompactHistory, History, Limits, Value};
+use crate::{History, Limits, Value};
 
 /// The reason why a checker could not reach a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -186,7 +186,7 @@ pub enum CrossCheck {
 ///     }
 ///
 ///     fn check(&self, history: &History) -> Verdict {
-///         Verdict::Valid { vacuous: history.events.is_empty().then(|| "the history is empty".to_owned()) }
+///         Verdict::Valid { vacuous: history.is_empty().then(|| "the history is empty".to_owned()) }
 ///     }
 /// }
 ///
@@ -204,12 +204,6 @@ pub trait Checker: Send + Sync {
     /// Evidence that has no typed form is only in the verdict. The default implementation appends nothing.
     fn check_with_findings(&self, history: &History, _findings: &mut Vec<Finding>) -> Verdict {
         self.check(history)
-    }
-
-    /// Returns the same verdict as [`Checker::check`] for a history in columnar form. Checkers can override this method
-    /// to avoid the memory cost of building a [`History`].
-    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        self.check(&compact.to_history())
     }
 
     /// Compares this checker's `verdict` on `history` with that of porcupine-rs. Returns `None` if the verdict is not

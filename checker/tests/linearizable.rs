@@ -1,8 +1,5 @@
 //! Tests the linearizability checker with hand-written valid and invalid histories.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use netsplit_checker::linearizable::{Options, by_name};
 use netsplit_checker::{Actor, Event, History, Kind, Value, Verdict};
 
@@ -11,7 +8,8 @@ use netsplit_checker::{Actor, Event, History, Kind, Value, Verdict};
 /// Each event consists of a process, a kind (`(` invoke, `)` ok, `!` fail, `?` info), an operation name and a value.
 /// Values are JSON. `refused:1` is a refusal that reports the current value 1.
 fn parse_history(shorthand: &str) -> History {
-    let events = shorthand.split_whitespace().enumerate().map(|(index, token)| {
+    let mut history = History::default();
+    for (index, token) in (0..).zip(shorthand.split_whitespace()) {
         let kind_offset = token.find(['(', ')', '!', '?']).expect("a kind");
         let (f, value) = token[kind_offset + 1..].split_once(':').unwrap_or((&token[kind_offset + 1..], "null"));
         let value = match value.strip_prefix("refused:") {
@@ -24,19 +22,10 @@ fn parse_history(shorthand: &str) -> History {
             "!" => Kind::Fail,
             _ => Kind::Info,
         };
-        Event {
-            index: index as u64,
-            time: Duration::ZERO,
-            process: Actor::Process(token[..kind_offset].parse().expect("a process")),
-            node: None,
-            kind,
-            f: Arc::from(f),
-            key: Value::Nil,
-            value,
-            error: None,
-        }
-    });
-    History { events: events.collect() }
+        let process = Actor::Process(token[..kind_offset].parse().expect("a process"));
+        history.push(Event { index, value: &value, ..Event::new(process, kind, f) });
+    }
+    history
 }
 
 fn parse_json(text: &str) -> Value {

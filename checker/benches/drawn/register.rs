@@ -1,8 +1,5 @@
 //! Generates histories of an atomic register under load, for benchmarks and for tests of resource limits.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use netsplit_checker::{Actor, Event, History, Kind, Value};
 
 /// The parameters for generating a history of an atomic register.
@@ -45,8 +42,7 @@ impl HistoryConfig {
     /// Generates the history. The seed is fixed, so the result is deterministic.
     pub(crate) fn generate(self) -> History {
         let mut rng = SplitMix(7);
-        let mut events = Vec::new();
-        let (read, write) = (Arc::from("read"), Arc::from("write"));
+        let mut history = History::default();
         let keys: Vec<Value> = (0..self.keys)
             .map(|key| if self.keys == 1 { Value::Nil } else { Value::text(format!("k{key}")) })
             .collect();
@@ -56,16 +52,15 @@ impl HistoryConfig {
         let (mut invoked_count, mut last_value, mut stale_read_after) = (0, 0, self.stale_read_after);
         while invoked_count < self.operations || pending_ops.iter().any(Option::is_some) {
             let client = usize::try_from(rng.next_below(self.clients)).expect("few");
-            let event = |kind, op: &PendingOp, process_number: u64, value: Value| Event {
-                index: 0,
-                time: Duration::ZERO,
-                process: Actor::Process(process_number),
-                node: None,
-                kind,
-                f: if op.written_value.is_some() { Arc::clone(&write) } else { Arc::clone(&read) },
-                key: keys[op.key].clone(),
-                value,
-                error: None,
+            let mut record = |kind, op: &PendingOp, process: u64, value: &Value| {
+                let f = if op.written_value.is_some() { "write" } else { "read" };
+                let index = history.len() as u64;
+                history.push(Event {
+                    index,
+                    key: &keys[op.key],
+                    value,
+                    ..Event::new(Actor::Process(process), kind, f)
+                });
             };
             match &mut pending_ops[client] {
                 None if invoked_count < self.operations => {
@@ -74,12 +69,12 @@ impl HistoryConfig {
                     last_value += i64::from(is_write);
                     let value = if self.repeat_values { last_value % 50 } else { last_value };
                     let new_op = PendingOp { written_value: is_write.then_some(value), observed_value: None, key };
-                    events.push(event(
+                    record(
                         Kind::Invoke,
                         &new_op,
                         process_ids[client],
-                        new_op.written_value.map_or(Value::Nil, Value::Int),
-                    ));
+                        &new_op.written_value.map_or(Value::Nil, Value::Int),
+                    );
                     pending_ops[client] = Some(new_op);
                     invoked_count += 1;
                 }
@@ -100,15 +95,12 @@ impl HistoryConfig {
                         value = if self.repeat_values { (value + 25) % 50 } else { value - 100 };
                     }
                     let kind = if is_lost { Kind::Info } else { Kind::Ok };
-                    events.push(event(kind, op, process_ids[client], Value::Int(value)));
+                    record(kind, op, process_ids[client], &Value::Int(value));
                     process_ids[client] += u64::from(is_lost) * self.clients;
                     pending_ops[client] = None;
                 }
             }
         }
-        for (index, event) in (0..).zip(&mut events) {
-            event.index = index;
-        }
-        History { events }
+        history
     }
 }

@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 
 use super::Facts;
 use super::faults::{FaultEvidence, FaultProgress, Load};
-use crate::data::{Data, DataType, NEVER, Object, Read};
-use crate::{Event, Operation};
+use super::reads::ReadSummary;
+use crate::Event;
+use crate::data::NEVER;
 
 /// The reads and faults that a history has tested.
 #[derive(Debug)]
@@ -38,91 +39,44 @@ pub enum ReadEvidence {
 
 impl<'h> PassEvidence<'h> {
     pub(super) fn new(facts: &Facts<'h>) -> PassEvidence<'h> {
-        let events = &facts.history.events;
-        let is_response = |event: &Event| event.is_client() && (facts.schema.is_response)(event);
-        let reads = facts.data().map(|data| {
-            let evidence = reads(data, &facts.operations).map(|(object, read)| relate(read, object));
-            evidence.max().unwrap_or(ReadEvidence::BeforeWrites)
-        });
-        let unread_sets = facts.data().filter(|data| data.kind == DataType::Set).map_or(0, count_unread);
-        let Some(first) = facts.operations.first() else {
+        let Facts { history, operations, schema, .. } = facts;
+        let summary = schema.data_type.map(|kind| ReadSummary::new(kind, &schema.initial, operations));
+        let reads = summary.as_ref().map(|summary| summary.evidence);
+        let unread_sets = summary.as_ref().map_or(0, |summary| summary.unread_sets);
+        let Some(first) = operations.first() else {
             return PassEvidence { reads, faults: Vec::new(), silent_nodes: 0, unread_sets };
         };
 
         // Without a data type, every request counts as a write, and every response as a read, unless it is a blind write.
-        let is_read = |event: &Event| is_response(event) && !facts.schema.blind_writes.contains(&&*event.f);
-        let load = match facts.data() {
-            Some(data) => load_on(data, &facts.operations),
+        let is_response = |event: Event<'_>| event.is_client() && (schema.is_response)(event);
+        let is_read = |event: Event<'_>| is_response(event) && !schema.blind_writes.contains(&event.f);
+        let load = match summary {
+            Some(summary) => summary.load,
             None => Load {
-                first_write: first.invoked_at,
-                first_acknowledgment: events.iter().position(is_response).unwrap_or(NEVER),
-                last_response: events.iter().rposition(is_read),
+                first_write: first.invoked_at(),
+                first_acknowledgment: history.events().position(is_response).unwrap_or(NEVER),
+                last_response: history.events().rposition(is_read),
             },
         };
-        let faults = load.follow_faults(events.iter().enumerate());
+        let faults = load.follow_faults(history.other_events());
 
         let tested = faults.iter().filter(|fault| fault.progress == FaultProgress::AnsweredAfter);
         let last_end = tested.filter_map(|fault| fault.ended_at).max();
-        let silent_nodes = last_end.map_or(0, |end| count_silent_nodes(&events[end..], is_response));
+        let silent_nodes =
+            last_end.map_or(0, |end| count_silent_nodes(history.events_in(end..history.len()), is_response));
         PassEvidence { reads, faults, silent_nodes, unread_sets }
     }
 }
 
-fn count_unread(data: &Data<'_>) -> usize {
-    let is_unread = |object: &&Object<'_>| {
-        let last_read = object.reads.iter().map(Read::completed_at).max();
-        object.writes.iter().any(|write| write.acknowledged_at > last_read)
-    };
-    data.objects.values().filter(is_unread).count()
-}
-
-fn load_on(data: &Data<'_>, operations: &[Operation<'_>]) -> Load {
-    let writes = || data.objects.values().flat_map(|object| &object.writes);
-    let written_reads =
-        reads(data, operations).filter(|(object, read)| relate(read, object) != ReadEvidence::BeforeWrites);
-    Load {
-        first_write: writes().map(|write| write.began_at).min().unwrap_or(NEVER),
-        first_acknowledgment: writes().map(|write| write.known_at).min().unwrap_or(NEVER),
-        last_response: written_reads.filter_map(|(_, read)| read.completed_at).max(),
-    }
-}
-
 /// Counts the nodes that respond to no request, although one is pending after the first response of another node.
-fn count_silent_nodes(events: &[Event], is_response: impl Fn(&Event) -> bool) -> usize {
-    let requests = events.iter().skip_while(|event| !is_response(event)).filter(|event| event.is_client());
-    let mut nodes: BTreeSet<&str> = requests.filter_map(|request| request.node.as_deref()).collect();
-    for node in events.iter().filter(|event| is_response(event)).filter_map(|response| response.node.as_deref()) {
+fn count_silent_nodes<'h>(
+    events: impl Iterator<Item = Event<'h>> + Clone,
+    is_response: impl Fn(Event<'h>) -> bool,
+) -> usize {
+    let requests = events.clone().skip_while(|&event| !is_response(event)).filter(|event| event.is_client());
+    let mut nodes: BTreeSet<&str> = requests.filter_map(|request| request.node).collect();
+    for node in events.filter(|&event| is_response(event)).filter_map(|response| response.node) {
         nodes.remove(node);
     }
     nodes.len()
-}
-
-/// Returns the successful reads and conditional writes, each with the operations on its key.
-fn reads<'d, 'h>(
-    data: &'d Data<'h>,
-    operations: &'d [Operation<'h>],
-) -> impl Iterator<Item = (&'d Object<'h>, &'d Operation<'h>)> {
-    let reads = data.objects.values().flat_map(|object| object.reads.iter().map(move |read| (object, &read.operation)));
-    let conditional_writes = operations.iter().filter(|operation| reveals_state(data.kind, operation));
-    reads.chain(conditional_writes.filter_map(|write| Some((data.objects.get(write.key())?, write))))
-}
-
-/// Returns whether the response to a write depends on the earlier writes.
-fn reveals_state(kind: DataType, write: &Operation<'_>) -> bool {
-    write.response().is_some_and(|response| match kind {
-        DataType::Register => matches!(write.f(), "cas" | "claim" | "create" | "delete"),
-        DataType::Counter => write.f() != "read" && !response.is_nil() && *response != write.invocation.value,
-        DataType::Set | DataType::List => false,
-    })
-}
-
-fn relate(read: &Operation<'_>, object: &Object<'_>) -> ReadEvidence {
-    let first_write = object.writes.iter().find(|write| write.began_at != read.invoked_at);
-    if object.first_known_at.is_some_and(|time| time < read.invoked_at) {
-        ReadEvidence::AfterWrite
-    } else if first_write.is_some_and(|write| Some(write.began_at) < read.completed_at) {
-        ReadEvidence::DuringWrite
-    } else {
-        ReadEvidence::BeforeWrites
-    }
 }

@@ -35,7 +35,8 @@ pub enum FaultProgress {
 }
 
 /// The period in which the clients could have seen the effect of a fault.
-pub(crate) struct Load {
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Load {
     pub(crate) first_write: usize,
     pub(crate) first_acknowledgment: usize,
     pub(crate) last_response: Option<usize>,
@@ -43,14 +44,14 @@ pub(crate) struct Load {
 
 /// An event of the nemesis, and the time at which its effect ended.
 struct Action<'h> {
-    event: &'h Event,
+    event: Event<'h>,
     began_at: usize,
     ended_at: Option<usize>,
 }
 
 impl Load {
     /// Returns the evidence for each fault among `events`.
-    pub(crate) fn follow_faults<'h>(&self, events: impl Iterator<Item = (usize, &'h Event)>) -> Vec<FaultEvidence<'h>> {
+    pub(super) fn follow_faults<'h>(&self, events: impl Iterator<Item = (usize, Event<'h>)>) -> Vec<FaultEvidence<'h>> {
         let follow = |Action { event, began_at, ended_at }: Action<'h>| {
             let ends_before = |time| ended_at.is_some_and(|end| end < time);
             let has_data_to_lose = self.first_write < began_at || !ends_before(self.first_acknowledgment);
@@ -64,26 +65,26 @@ impl Load {
             } else {
                 FaultProgress::AnsweredAfter
             };
-            FaultEvidence { name: &event.f, progress, has_data_to_lose, ended_at }
+            FaultEvidence { name: event.f, progress, has_data_to_lose, ended_at }
         };
         pair_jepsen_actions(pair_own_actions(events)).into_iter().map(follow).collect()
     }
 }
 
 /// netsplit ends the fault `crash` with an event `heal-crash` that has the same value.
-fn pair_own_actions<'h>(events: impl Iterator<Item = (usize, &'h Event)>) -> Vec<Action<'h>> {
+fn pair_own_actions<'h>(events: impl Iterator<Item = (usize, Event<'h>)>) -> Vec<Action<'h>> {
     let mut actions: Vec<Action<'h>> = Vec::new();
     let mut active: BTreeMap<_, usize> = BTreeMap::new();
 
     for (position, event) in events {
-        if !matches!(&event.process, Actor::Other(actor) if &**actor == "nemesis") {
+        if event.process != Actor::Other("nemesis") {
             continue;
         }
 
-        if let Some(number) = event.f.strip_prefix("heal-").and_then(|name| active.remove(&(name, &event.value))) {
+        if let Some(number) = event.f.strip_prefix("heal-").and_then(|name| active.remove(&(name, event.value))) {
             actions[number].ended_at = Some(position);
         } else {
-            active.insert((&*event.f, &event.value), actions.len());
+            active.insert((&*event.f, event.value), actions.len());
             actions.push(Action { event, began_at: position, ended_at: None });
         }
     }
@@ -94,7 +95,7 @@ fn pair_own_actions<'h>(events: impl Iterator<Item = (usize, &'h Event)>) -> Vec
 /// its subject, such as `bump-clock`. Each action is logged twice: when it begins, and when it has taken effect.
 fn pair_jepsen_actions(mut actions: Vec<Action<'_>>) -> Vec<Action<'_>> {
     fn split<'h>(action: &Action<'h>) -> (&'h str, &'h str) {
-        action.event.f.split_once('-').unwrap_or((&action.event.f, ""))
+        action.event.f.split_once('-').unwrap_or((action.event.f, ""))
     }
     actions.dedup_by(|next, action| next.event.f == action.event.f && next.ended_at.or(action.ended_at).is_none());
 

@@ -4,7 +4,8 @@
 
 mod checks;
 mod evidence;
-pub(crate) mod faults;
+mod faults;
+mod reads;
 
 use std::cell::OnceCell;
 
@@ -36,7 +37,7 @@ pub struct Schema {
     /// Whether a live node gets no final reads. It may still have a write that the other nodes lack.
     pub has_unread_node: bool,
     /// Returns whether an event shows that the system handled a request.
-    pub is_response: fn(&Event) -> bool,
+    pub is_response: fn(Event<'_>) -> bool,
     /// The operations whose response says nothing about earlier writes, for a history without a data type.
     pub blind_writes: &'static [&'static str],
 }
@@ -44,7 +45,7 @@ pub struct Schema {
 impl Schema {
     /// Describes keys that start empty, and whose final reads reach every node.
     pub fn new(data_type: Option<DataType>, final_from: Option<u64>) -> Schema {
-        let is_response = |event: &Event| event.kind == Kind::Ok;
+        let is_response = |event: Event<'_>| event.kind == Kind::Ok;
         Schema { data_type, initial: Value::Nil, final_from, has_unread_node: false, is_response, blind_writes: &[] }
     }
 }

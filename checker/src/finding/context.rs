@@ -63,7 +63,7 @@ impl<'a> Context<'a> {
 
     /// Formats an operation and the node that received it, such as `#4 at n1`. Omits the node if it is unknown.
     pub(super) fn format_op(&self, index: u64) -> String {
-        match self.operation(index).and_then(|operation| operation.invocation.node.as_deref()) {
+        match self.operation(index).and_then(|operation| operation.invocation().node) {
             Some(node) => format!("#{index} at {node}"),
             None => format!("#{index}"),
         }
@@ -77,13 +77,13 @@ impl<'a> Context<'a> {
     /// Returns whether both operations completed, and each started before the other completed.
     pub(super) fn are_concurrent(&self, first: u64, second: u64) -> bool {
         let (Some(first), Some(second)) = (self.operation(first), self.operation(second)) else { return false };
-        Some(first.invoked_at) < second.completed_at && Some(second.invoked_at) < first.completed_at
+        Some(first.invoked_at()) < second.completed_at() && Some(second.invoked_at()) < first.completed_at()
     }
 
     /// Formats the time from the completion of operation `first` to the start of operation `second`, such as
     /// `80 ms later`.
     pub(super) fn format_delay(&self, first: u64, second: u64) -> String {
-        let gap = || self.operation(second)?.invocation.time.checked_sub(self.operation(first)?.completion?.time);
+        let gap = || self.operation(second)?.invocation().time.checked_sub(self.operation(first)?.completion()?.time);
         match gap().map(|gap| gap.as_millis()) {
             None => "later".to_owned(),
             Some(0) => "immediately afterward".to_owned(),

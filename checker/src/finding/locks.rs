@@ -44,18 +44,18 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
     };
     let is_held = |acquire: &&Operation<'_>| {
         let is_unreleased = release_of(acquire).is_none_or(|release| culprit.precedes(release));
-        acquire.is_ok() && acquire.completed_at < culprit.completed_at && is_unreleased
+        acquire.is_ok() && acquire.completed_at() < culprit.completed_at() && is_unreleased
     };
     let index = culprit.index();
     match (culprit.f(), grant_result(culprit)?) {
         ("acquire", (true, token)) => match other_ops_named("acquire").find(is_held) {
             Some(holder) => Some(LockAnomaly::TwoHolders([holder.index(), index])),
-            None => other_ops_named("acquire").filter(|earlier| earlier.completed_at < culprit.completed_at).find_map(
-                |earlier| {
+            None => other_ops_named("acquire")
+                .filter(|earlier| earlier.completed_at() < culprit.completed_at())
+                .find_map(|earlier| {
                     let (first, second) = ((earlier.index(), grant_result(earlier)?.1?), (index, token?));
                     (first.1 >= second.1).then_some(LockAnomaly::TokenReused { first, second })
-                },
-            ),
+                }),
         },
         ("acquire", (false, _)) => {
             let earlier_release_of = |acquire| release_of(acquire).filter(|release| release.precedes(culprit));

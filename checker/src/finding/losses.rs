@@ -39,16 +39,16 @@ impl LostWrite<'_> {
                 value: self.value.clone(),
                 found: self.final_value.clone(),
                 // An operation that ended before the lost write began cannot have replaced it, so its kind does not matter.
-                winner: self.winner.map(|winner| {
-                    (winner.index(), (!winner.precedes(&self.write)).then(|| winner.invocation.f.clone()))
-                }),
+                winner: self
+                    .winner
+                    .map(|winner| (winner.index(), (!winner.precedes(&self.write)).then(|| winner.f().into()))),
             },
             DataType::Counter => {
                 // Any of the updates can be the missing one.
                 operations.extend(object.acknowledged_writes().map(|write| write.operation.index()));
                 let is_decrement = update_amount(&self.write) < Some(0);
                 let counts = if is_decrement { object.highest_counts() } else { object.lowest_counts() };
-                let bound = counts.range(..self.read.invoked_at).next_back().map_or(0, |(_, count)| *count);
+                let bound = counts.range(..self.read.invoked_at()).next_back().map_or(0, |(_, count)| *count);
                 Effect::Counted { bound, is_decrement, found: self.final_value.clone() }
             }
             DataType::Set | DataType::List => Effect::Added(self.value.clone()),

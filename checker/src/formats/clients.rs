@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::owned::{Actor, Event};
 use crate::excerpt::truncate_for_display;
-use crate::{Actor, Event, Kind, Value};
+use crate::{Kind, Value};
 
 /// The maximum number of clients that a warning lists by name.
 const MAX_LISTED_CLIENTS: usize = 4;

@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::FormatError;
+use super::owned::Event;
+use crate::Value;
 use crate::excerpt::truncate_for_display;
-use crate::{Event, Value};
 
 /// The number of digits of a Unix time in milliseconds. A time with that many digits counts as exact.
 const EXACT_DIGITS: usize = 13;

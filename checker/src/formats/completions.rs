@@ -1,6 +1,7 @@
 //! Reads a history of transactions that has no invocations, as Elle does.
 
-use crate::{Actor, Event, Kind, Value};
+use super::owned::{Actor, Event};
+use crate::{Kind, Value};
 
 /// Returns whether every event of a client completes a transaction, and there is such an event.
 pub(super) fn has_only_completed_transactions(events: &[Event]) -> bool {

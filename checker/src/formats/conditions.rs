@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use super::owned::Event;
 use super::responses;
 use super::write_results::{is_conditional_write, is_unconditional_write, is_write};
 use crate::judge::inference::is_read;
-use crate::linearizable::rejections;
-use crate::{Event, History, Kind, Operation, Outcome, Value};
+use crate::{Kind, Operation, Outcome, Value};
 
 /// The meaning of the number 0 as the result of a conditional write.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,20 +32,21 @@ enum Conclusion {
 }
 
 /// Gives each conditional write the outcome that its result shows. Returns a warning if that needed a guess.
-pub(super) fn interpret_results(history: &mut History) -> Option<String> {
+pub(super) fn interpret_results(events: &mut [Event]) -> Option<String> {
     let has_result = |event: &Event| event.kind == Kind::Ok && is_conditional_write(&event.f);
-    if !history.events.iter().any(has_result) {
+    if !events.iter().any(has_result) {
         return None;
     }
+    let history = super::owned::to_history(events);
     let operations = history.operations().ok()?;
     let zero = meaning_of_zero(&operations);
-    let writes = operations.iter().filter(|operation| is_write(operation.f())).map(|write| write.invocation);
-    let written_texts: BTreeSet<_> = writes.filter_map(|write| Some((&write.key, write.value.as_text()?))).collect();
+    let writes = operations.iter().filter(|operation| is_write(operation.f())).map(|write| write.invocation());
+    let written_texts: BTreeSet<_> = writes.filter_map(|write| Some((write.key, write.value.as_text()?))).collect();
 
     let mut first_zero = None;
     let mut conclusions = Vec::new();
     for (write, result) in results(&operations, is_conditional_write) {
-        let Event { key, value: argument, .. } = write.invocation;
+        let crate::Event { key, value: argument, .. } = write.invocation();
         let conclusion = match (result, zero) {
             (Value::Int(0), Some(Zero::Rejection)) => Conclusion::Rejected,
             _ if result == argument => continue,
@@ -63,14 +64,18 @@ pub(super) fn interpret_results(history: &mut History) -> Option<String> {
         if *result == Value::Int(0) {
             first_zero.get_or_insert(write.index());
         }
-        conclusions.push((write.completed_at?, argument.clone(), conclusion));
+        conclusions.push((write.completed_at()?, argument.clone(), conclusion));
     }
 
     for (position, argument, conclusion) in conclusions {
-        let completion = &mut history.events[position];
+        let completion = &mut events[position];
         match conclusion {
             Conclusion::Applied => completion.value = argument,
-            Conclusion::Rejected => rejections::mark(completion),
+            Conclusion::Rejected => {
+                completion.kind = Kind::Fail;
+                completion.value = Value::Bool(false);
+                completion.error = None;
+            }
             Conclusion::Refused(current) => completion.value = Value::refused(current),
             Conclusion::Unknown => {
                 completion.kind = Kind::Info;
@@ -100,7 +105,7 @@ fn results<'o, 'h>(
 
 /// Returns `None` if no conditional write returned a number other than its argument.
 fn meaning_of_zero(operations: &[Operation<'_>]) -> Option<Zero> {
-    let is_echo = |(write, result): &(&Operation<'_>, &Value)| write.invocation.value == **result;
+    let is_echo = |(write, result): &(&Operation<'_>, &Value)| write.argument() == *result;
     let conditional_writes = results(operations, is_conditional_write);
     let numbers: BTreeSet<i64> =
         conditional_writes.clone().filter(|write| !is_echo(write)).filter_map(|(_, result)| result.as_int()).collect();

@@ -14,11 +14,12 @@ use super::input::Input;
 use super::json_value::write as write_value;
 use super::jsonl::parse_json_cell;
 use super::native::{FIELDS, Fields, kind_name};
+use super::owned::Event;
 use super::records::Record;
 use super::spreadsheet::RoundingDetector;
 use super::table::{self, Header};
 use super::{FormatError, ReadResult, columns, native, times};
-use crate::{Actor, Event, History, Value, escape};
+use crate::{Actor, History, Value, escape};
 
 /// Reads a CSV file with netsplit's header or any other header.
 pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
@@ -50,7 +51,7 @@ fn read_native(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
         events.push(event);
     }
     context.is_native = true;
-    Ok((History { events }, rounding_detector.warning().into_iter().collect()))
+    Ok((events, rounding_detector.warning().into_iter().collect()))
 }
 
 fn parse_event(record: &Record, context: &mut ReadContext) -> Result<Event, String> {
@@ -97,7 +98,7 @@ fn normalize_integer(number: Value) -> Value {
 pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
     let mut writer = ::csv::WriterBuilder::new().from_writer(out);
     writer.write_record(FIELDS)?;
-    for event in &history.events {
+    for event in history.events() {
         let process = match &event.process {
             Actor::Process(process) => process.to_string(),
             Actor::Other(name) if name.bytes().all(|byte| byte.is_ascii_digit()) => to_json_string(name),
@@ -141,7 +142,6 @@ fn format_json_cell(value: &Value) -> io::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
 
     use crate::formats::{self, Format};
     use crate::{Actor, Event, History, Kind, Value};
@@ -150,17 +150,13 @@ mod tests {
     fn hostile_text_is_escaped_and_read_back_unchanged() {
         for text in ["=1+1", " @SUM(A1)", "-2+3", "a\x1b[0m\r\n::error::b", "##[error]", "\u{202e}\u{9b}\x7f", "\t=1"] {
             let event = Event {
-                index: 0,
-                time: Duration::ZERO,
-                process: Actor::Other(text.into()),
-                node: Some(text.into()),
-                kind: Kind::Info,
-                f: text.into(),
-                key: Value::text(text),
-                value: Value::list([Value::text(text)]),
-                error: Some(text.into()),
+                node: Some(text),
+                key: &Value::text(text),
+                value: &Value::list([Value::text(text)]),
+                error: Some(text),
+                ..Event::new(Actor::Other(text), Kind::Info, text)
             };
-            let (history, mut bytes) = (History { events: vec![event] }, Vec::new());
+            let (history, mut bytes) = (History::from_iter([event]), Vec::new());
             super::write(&history, &mut bytes).unwrap();
             for cell in &::csv::Reader::from_reader(&bytes[..]).records().next().unwrap().unwrap() {
                 assert!(cell.bytes().all(|byte| matches!(byte, b' '..=b'~')) && !cell.contains("##["), "{cell:?}");

@@ -124,13 +124,8 @@ mod tests {
     fn assert_event_times(header: &str, rows: [&str; 2], expected: Result<[u128; 4], &str>) {
         let text = format!("{header},f,value\n{},write,1\n{},read,1\n", rows[0], rows[1]);
         let relative_times = |imported: crate::formats::Imported| {
-            let first_time = imported.history.events[0].time;
-            imported
-                .history
-                .events
-                .iter()
-                .map(|event| event.time.saturating_sub(first_time).as_nanos())
-                .collect::<Vec<_>>()
+            let first_time = imported.history.event(0).time;
+            imported.history.events().map(|event| event.time.saturating_sub(first_time).as_nanos()).collect::<Vec<_>>()
         };
         match (read(text.as_bytes(), Some(Format::Csv)).map(relative_times), expected) {
             (Ok(actual_times), Ok(expected)) => assert_eq!(actual_times, expected, "{text}"),

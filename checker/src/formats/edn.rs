@@ -113,7 +113,7 @@ fn parse_fields(text: &str, context: &mut ReadContext) -> Result<Option<Fields>,
 
 pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
     let mut out = io::BufWriter::new(out);
-    for event in &history.events {
+    for event in history.events() {
         write!(out, "{{:index {}, :time {}, :process ", event.index, event.time.as_nanos())?;
         match &event.process {
             Actor::Process(process) => write!(out, "{process}")?,

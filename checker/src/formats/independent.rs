@@ -5,28 +5,31 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Actor, Event, History, Kind, Value};
+use crate::{Actor, History, Kind, Value};
 
-/// Moves the key of every client event's tuple into [`Event::key`].
+/// Moves the key of every client event's tuple into [`Event::key`](crate::Event::key).
 ///
 /// If a completion is not a tuple with its invocation's key, it keeps its value and inherits the invocation's key.
 /// Examples are a failure without a value and a read that returns a bare value. An invocation without a tuple is left
 /// unchanged, and so is its completion.
 pub fn split(mut history: History) -> History {
     let mut pending_keys: BTreeMap<u64, Option<Value>> = BTreeMap::new();
-    for event in &mut history.events {
+    for position in 0..history.len() {
+        let event = history.event(position);
         let Actor::Process(process) = event.process else { continue };
-        if event.kind == Kind::Invoke {
-            let key = as_tuple(&event.value).map(|(key, _)| key.clone());
-            if key.is_some() {
-                move_key(event);
-            }
-            pending_keys.insert(process, key);
-        } else if let Some(Some(key)) = pending_keys.remove(&process) {
-            match as_tuple(&event.value) {
-                Some((completion_key, _)) if *completion_key == key => move_key(event),
-                _ => event.key = key,
-            }
+        let tuple = as_tuple(event.value).map(|(key, value)| (key.clone(), value.clone()));
+        let key = if event.kind == Kind::Invoke {
+            let key = tuple.as_ref().map(|(key, _)| key.clone());
+            pending_keys.insert(process, key.clone());
+            key
+        } else {
+            pending_keys.remove(&process).flatten()
+        };
+
+        let Some(key) = key else { continue };
+        history.set_key(position, &key);
+        if let Some((_, value)) = tuple.filter(|(own_key, _)| *own_key == key) {
+            history.set_value(position, &value);
         }
     }
     history
@@ -51,7 +54,7 @@ pub fn is_independent(history: &History) -> bool {
 /// Returns whether every successful read returned either `nil` or a tuple with the key that it requested.
 pub fn reads_return_tuples(history: &History) -> bool {
     let mut open_invocations: BTreeMap<u64, &Value> = BTreeMap::new();
-    history.events.iter().all(|event| {
+    history.events().all(|event| {
         let Actor::Process(process) = event.process else { return true };
         if event.kind == Kind::Invoke {
             open_invocations.insert(process, &event.value);
@@ -70,11 +73,5 @@ fn as_tuple(value: &Value) -> Option<(&Value, &Value)> {
     match value.as_list() {
         Some([key, value]) => Some((key, value)),
         _ => None,
-    }
-}
-
-fn move_key(event: &mut Event) {
-    if let Some((key, value)) = as_tuple(&event.value) {
-        (event.key, event.value) = (key.clone(), value.clone());
     }
 }

@@ -141,24 +141,6 @@ impl<'r> Input<'r> {
         }
     }
 
-    /// Like [`next_line`](Input::next_line), but borrows the line from the internal buffer if possible. The line is
-    /// copied into `scratch` only if it spans chunks.
-    pub(super) fn next_line_borrowed<'l>(
-        &'l mut self,
-        scratch: &'l mut Vec<u8>,
-    ) -> Result<Option<&'l [u8]>, FormatError> {
-        let start = self.offset;
-        let Some(length) =
-            memchr::memchr(b'\n', &self.chunk[start..]).filter(|length| *length <= self.max_record_bytes)
-        else {
-            return Ok(self.next_line(scratch)?.then_some(scratch));
-        };
-        self.offset += length + 1;
-        self.line += 1;
-        let line = &self.chunk[start..start + length];
-        Ok(Some(line.strip_suffix(b"\r").unwrap_or(line)))
-    }
-
     /// Fails if the record that starts on `line` is too long.
     pub(super) fn check_length(&self, record_bytes: usize, line: u64) -> Result<(), FormatError> {
         if record_bytes <= self.max_record_bytes {

@@ -12,8 +12,9 @@ use super::json_value::{
 };
 use super::native::{Fields, kind_name};
 use super::outcomes::parse_bool;
+use super::owned::Event;
 use super::{ReadResult, native};
-use crate::{Actor, Event, History, Value};
+use crate::{Actor, History, Value};
 
 pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     context.is_native = true;
@@ -22,7 +23,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         events.push(parse_event(text, events.len(), context).map_err(|error| error.reason)?);
         Ok(())
     })?;
-    Ok((History { events }, Vec::new()))
+    Ok((events, Vec::new()))
 }
 
 /// Returns whether the line is a valid event in the canonical format.
@@ -64,7 +65,7 @@ pub(super) fn parse_json_cell(text: &str, context: &mut ReadContext) -> Result<V
 
 pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
     let mut out = io::BufWriter::new(out);
-    for event in &history.events {
+    for event in history.events() {
         write!(out, "{{\"index\":{},\"time\":{},\"process\":", event.index, event.time.as_nanos())?;
         match &event.process {
             Actor::Process(process) => write!(out, "{process}")?,

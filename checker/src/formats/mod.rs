@@ -43,7 +43,7 @@ mod never_returned;
 mod order;
 mod other_files;
 mod outcomes;
-mod plain;
+pub(crate) mod owned;
 mod plume;
 mod records;
 mod responses;
@@ -65,7 +65,7 @@ mod utf16;
 mod versions;
 mod write_results;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, BufRead, Write};
 use std::str::FromStr;
@@ -73,16 +73,14 @@ use std::str::FromStr;
 pub use detect::detect;
 pub(crate) use order::sort_by_clock;
 #[doc(hidden)]
-pub use plain::{read_plain, read_plain_appends, read_plain_appends_to, read_plain_sessions};
-#[doc(hidden)]
 pub use test_options::TestOptions;
 #[doc(hidden)]
 pub use test_results::TestResult;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
+use crate::History;
 use crate::history::lint;
-use crate::{History, Kind};
 use cursor::ReadContext;
 
 /// A file format for histories.
@@ -152,8 +150,8 @@ impl FromStr for Format {
     }
 }
 
-/// The history that a reader produced, and its warnings.
-type ReadResult = Result<(History, Vec<String>), FormatError>;
+/// The events that a reader produced, and its warnings.
+type ReadResult = Result<(Vec<owned::Event>, Vec<String>), FormatError>;
 
 /// An error from parsing a history file.
 ///
@@ -234,8 +232,10 @@ impl Imported {
     #[doc(hidden)]
     pub fn interpret_as_third_party(&mut self) {
         if std::mem::take(&mut self.is_literal) {
-            self.history.events.iter_mut().for_each(names::normalize_event);
-            self.warnings.extend(conditions::interpret_results(&mut self.history));
+            let mut events: Vec<_> = self.history.events().map(owned::Event::from).collect();
+            events.iter_mut().for_each(names::normalize_event);
+            self.warnings.extend(conditions::interpret_results(&mut events));
+            self.history = owned::to_history(&events);
         }
     }
 }
@@ -271,7 +271,7 @@ pub fn read_with_decompression_limits(
     let format = format_override.or_else(|| detect(prefix));
     let format = format.ok_or_else(|| FormatError::new(1, detect::unknown_format_message(prefix)))?;
     let mut context = ReadContext::new(limits);
-    let (mut history, mut warnings) = match format {
+    let (mut events, mut warnings) = match format {
         Format::Jsonl => jsonl::read(&mut input, &mut context),
         Format::Csv => csv::read(&mut input, &mut context),
         Format::Edn => edn::read(&mut input, &mut context),
@@ -290,15 +290,16 @@ pub fn read_with_decompression_limits(
     })?;
     let mut is_native = context.is_native;
     if is_native {
-        warnings.extend(clients::number_named_clients(&mut history.events));
-        warnings.extend(versions::strip_versions(&mut history.events));
-        warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
-        if let Some(warning) = never_returned::mark_native_events(&mut history.events) {
+        warnings.extend(clients::number_named_clients(&mut events));
+        warnings.extend(versions::strip_versions(&mut events));
+        warnings.extend(write_results::unify_quoted_numbers(&mut events));
+        if let Some(warning) = never_returned::mark_native_events(&mut events) {
             // Another tool wrote this file, and its processes may continue after an unknown outcome.
             is_native = false;
             warnings.push(warning);
         }
     }
+    let history = owned::to_history(&events);
     Ok(Imported {
         final_from: first_final_index(&history, &context.final_positions),
         history,
@@ -313,13 +314,8 @@ pub fn read_with_decompression_limits(
 
 /// Returns the index of the first operation whose invocation or completion is at one of `final_positions`.
 fn first_final_index(history: &History, final_positions: &BTreeSet<usize>) -> Option<u64> {
-    let mut invocation_indices = BTreeMap::new();
-    let events = history.events[..=*final_positions.last()?].iter().enumerate();
-    let final_indices = events.filter_map(|(position, event)| {
-        if event.kind == Kind::Invoke {
-            invocation_indices.insert(&event.process, event.index);
-        }
-        final_positions.contains(&position).then(|| *invocation_indices.get(&event.process).unwrap_or(&event.index))
+    let final_indices = final_positions.iter().map(|&position| {
+        history.operation_at(position).map_or_else(|| history.event(position).index, |operation| operation.index())
     });
     final_indices.min()
 }

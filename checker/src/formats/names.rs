@@ -2,9 +2,10 @@
 
 use std::borrow::Cow;
 
+use super::owned::Event;
+use crate::Value;
 use crate::history::lint::MICRO_OP_NAMES;
 use crate::judge::inference::{is_cas, is_known_operation};
-use crate::{Event, Value};
 
 /// Returns `name` in lowercase, without padding or the colon of a keyword. All names of compare-and-set become `cas`.
 /// Other aliases are kept, because their meaning depends on the model.

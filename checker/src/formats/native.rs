@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::cursor::ReadContext;
+use super::owned::{Actor, Event};
 use super::third_party::checked_duration;
 use super::times;
 use crate::excerpt::truncate_for_display;
-use crate::{Actor, Event, Kind, Value};
+use crate::{Kind, Value};
 
 /// The names of an event's fields, in CSV column order.
 pub(super) const FIELDS: [&str; 9] = ["index", "time", "process", "node", "type", "f", "key", "value", "error"];

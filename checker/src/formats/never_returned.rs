@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use super::durations::parse_duration_ns;
-use crate::{Actor, Event, Kind, Value};
+use super::owned::{Actor, Event};
+use crate::{Kind, Value};
 
 const I64_MAX: f64 = 9_223_372_036_854_775_807.0;
 const U64_MAX: f64 = 18_446_744_073_709_551_615.0;

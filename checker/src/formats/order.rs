@@ -7,7 +7,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::{Actor, Event, Kind};
+use super::owned::{Actor, Event};
+use crate::Kind;
 
 /// Maps the position of each event to the line on which it starts. Most events are on consecutive lines, so only the
 /// exceptions are stored.

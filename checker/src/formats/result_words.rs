@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::guesses::Guesses;
 use super::outcomes::ReportedOutcome;
+use super::owned::Event;
 use super::{native, responses};
 use crate::excerpt::truncate_for_display;
-use crate::{Event, Kind, Value};
+use crate::{Kind, Value};
 
 /// The outcome words that the operations of one file wrote or returned.
 #[derive(Default)]

@@ -5,8 +5,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::owned::Event;
 use crate::excerpt::truncate_for_display;
-use crate::{Event, Kind, Value};
+use crate::{Kind, Value};
 
 /// Returns a warning if the timestamps cannot all come from one clock. Values that are written more than once are
 /// ignored.

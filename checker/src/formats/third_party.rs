@@ -14,6 +14,7 @@ use super::guesses::Guesses;
 use super::native::parse_u64;
 use super::order::{self, LineMap, OrderConflict};
 use super::outcomes::{StatusCodeDetector, parse_bool};
+use super::owned::{Actor, Event};
 use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
@@ -21,7 +22,7 @@ use super::{
     FormatError, ReadResult, clients, columns, completions, conditions, names, native, never_returned, write_results,
 };
 use crate::excerpt::describe_value;
-use crate::{Actor, Event, History, Kind, Value};
+use crate::{Kind, Value};
 
 /// Collects the events of a third-party file and normalizes them into a history.
 #[derive(Default)]
@@ -278,12 +279,11 @@ impl Importer {
             self.warnings.extend(super::skew::clock_skew_warning(&self.events));
         }
         self.warnings.extend(super::versions::strip_versions(&mut self.events));
-        let mut history = History { events: self.events };
-        self.warnings.extend(conditions::interpret_results(&mut history));
-        self.warnings.extend(write_results::reconcile_values(&mut history.events, &mut self.guesses));
+        self.warnings.extend(conditions::interpret_results(&mut self.events));
+        self.warnings.extend(write_results::reconcile_values(&mut self.events, &mut self.guesses));
         self.warnings.extend(self.guesses.warnings());
-        self.warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
-        Ok((history, self.warnings))
+        self.warnings.extend(write_results::unify_quoted_numbers(&mut self.events));
+        Ok((self.events, self.warnings))
     }
 
     /// Appends the assembled transactions to the history. If the file has no timestamps, only the order within each

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::cursor::ReadContext;
-use crate::{Actor, Event, History, Kind, Value};
+use super::owned::{Actor, Event};
+use crate::{Kind, Value};
 
 /// A single read or write in a transaction. Elle calls this a micro-operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,7 +65,7 @@ pub(super) fn parse_token(text: &str, context: &mut ReadContext) -> Value {
 pub(super) fn build_history(
     sessions: Vec<(u64, Vec<Transaction>)>,
     context: &mut ReadContext,
-) -> Result<History, String> {
+) -> Result<Vec<Event>, String> {
     context.has_real_time_order = false;
     let (txn_name, read_name, write_name) = (context.intern("txn"), context.intern("r"), context.intern("w"));
     let mut events = Vec::new();
@@ -94,5 +95,5 @@ pub(super) fn build_history(
             }
         }
     }
-    Ok(History { events })
+    Ok(events)
 }

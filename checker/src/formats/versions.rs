@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::columns::{self, Column};
+use super::owned::Event;
 use super::responses::{self, ResponseKind};
 use super::write_results::{find_successes, has_data, is_unconditional_write};
 use crate::judge::inference::is_read;
-use crate::{Event, Kind, Value};
+use crate::{Kind, Value};
 
 /// The location of the value in a response.
 #[derive(Clone, Debug, PartialEq, Eq)]

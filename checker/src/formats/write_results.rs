@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::guesses::Guesses;
+use super::owned::Event;
 use super::responses::{self, ResponseKind};
 use crate::excerpt::truncate_for_display;
 use crate::judge::inference::is_counter_update;
-use crate::{Event, Kind, Value};
+use crate::{Kind, Value};
 
 /// The operations whose value is their argument rather than their result.
 const OPS_WITH_ARGUMENT: [&str; 13] = [

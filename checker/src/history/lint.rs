@@ -59,10 +59,10 @@ fn strip_positions(findings: Vec<PositionedFinding>) -> Vec<Finding> {
 fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<PositionedFinding>) {
     let mut pairing_errors = Vec::new();
     let mut irregularities = Vec::new();
-    let mut open_invocations: BTreeMap<u64, &Event> = BTreeMap::new();
+    let mut open_invocations: BTreeMap<u64, Event<'_>> = BTreeMap::new();
     let mut retired_processes: BTreeSet<u64> = BTreeSet::new();
     let mut previous_index = None;
-    for (position, event) in history.events.iter().enumerate() {
+    for (position, event) in history.events().enumerate() {
         let index = event.index;
         let make_finding = |message| (position, Finding { index, message });
         if let Some(previous_index) = previous_index.replace(index)
@@ -100,12 +100,12 @@ fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<Positione
 }
 
 /// Returns a message if the completion does not match the invocation. A completion may omit the key.
-fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
-    let (index, key) = (invocation.index, &completion.key);
+fn describe_mismatch(invocation: Event<'_>, completion: Event<'_>) -> Option<String> {
+    let (index, key) = (invocation.index, completion.key);
     if completion.f != invocation.f {
         return Some(format!("completes the `{}` from event {index}, but is a `{}`", invocation.f, completion.f));
     }
-    if !key.is_nil() && *key != invocation.key {
+    if !key.is_nil() && key != invocation.key {
         return Some(format!(
             "completes the operation from event {index} on {}, but has the key {key}",
             invocation.key
@@ -114,7 +114,7 @@ fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
     let is_mismatch =
         completion.kind == Kind::Ok && !response_matches_request(&invocation.f, &invocation.value, &completion.value);
     is_mismatch.then(|| {
-        let [request, response] = [&invocation.value, &completion.value].map(truncate_for_display);
+        let [request, response] = [invocation.value, completion.value].map(truncate_for_display);
         format!(
             "the result {response} does not match the request in event {index}, {request}; both must have the \
              same steps and keys"
@@ -125,10 +125,10 @@ fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
 /// Returns the first completion that does not match its invocation, or `None` if the history cannot be paired. This is
 /// the lint for models whose histories may be incomplete.
 pub fn first_mismatched_completion(history: &History) -> Option<Finding> {
-    let operations = history.operations().ok()?;
-    operations.iter().find_map(|operation| {
-        let completion = operation.completion?;
-        let message = describe_mismatch(operation.invocation, completion)?;
+    let mut operations = history.iter_operations().ok()?;
+    operations.find_map(|operation| {
+        let completion = operation.completion()?;
+        let message = describe_mismatch(operation.invocation(), completion)?;
         Some(Finding { index: completion.index, message })
     })
 }

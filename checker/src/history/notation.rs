@@ -11,7 +11,11 @@ use crate::{Actor, Checker, Event, History, Kind, Value, Verdict};
 /// Parses a history in this notation. Empty lines are skipped.
 pub(crate) fn parse_history(lines: &str) -> History {
     let lines = lines.lines().map(str::trim).filter(|line| !line.is_empty());
-    History { events: lines.enumerate().map(|(position, line)| parse_event(position, line)).collect() }
+    let mut history = History::default();
+    for line in lines {
+        push_event(&mut history, line);
+    }
+    history
 }
 
 /// Expands shorthand for register operations that complete immediately into history lines.
@@ -42,16 +46,17 @@ pub(crate) fn check_and_summarize(checker: &dyn Checker, lines: &str) -> String 
     }
 }
 
-fn parse_event(position: usize, line: &str) -> Event {
+fn push_event(history: &mut History, line: &str) {
+    let position = history.len();
     let mut tokens = line.splitn(4, ' ');
     let mut next_token = || tokens.next().unwrap_or("nil");
     let (actor, kind, f, rest) = (next_token(), next_token(), next_token(), next_token());
-    let (process, node) = actor.split_once('@').map_or((actor, None), |(process, node)| (process, Some(node.into())));
+    let (process, node) = actor.split_once('@').map_or((actor, None), |(process, node)| (process, Some(node)));
     let (key, value) = rest.split_once('=').unwrap_or(("nil", rest));
-    Event {
+    history.push(Event {
         index: position as u64,
         time: Duration::from_millis(position as u64),
-        process: process.parse().map_or(Actor::Other("nemesis".into()), Actor::Process),
+        process: process.parse().map_or(Actor::Other("nemesis"), Actor::Process),
         node,
         kind: match kind {
             "invoke" => Kind::Invoke,
@@ -60,11 +65,11 @@ fn parse_event(position: usize, line: &str) -> Event {
             "info" => Kind::Info,
             _ => panic!("unknown event type: {line}"),
         },
-        f: f.into(),
-        key: parse_value(key),
-        value: parse_value(value),
+        f: f,
+        key: &parse_value(key),
+        value: &parse_value(value),
         error: None,
-    }
+    });
 }
 
 fn parse_value(text: &str) -> Value {

@@ -1,132 +1,19 @@
-//! Pairs each completion with its invocation.
+//! Pairs each completion with its invocation while the events are appended.
+//!
+//! A process has one open operation at a time, with one exception for coarse clocks. A process may invoke its next
+//! operation before the completion of the previous one is recorded, if that completion has the same time as the new
+//! invocation. Completions then pair with invocations first in, first out:
+//!
+//! ```text
+//! 1 ms invoke A, 5 ms invoke B, 5 ms ok A, 7 ms ok B
+//! ```
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use super::compact::to_u32;
-use super::{Event, History, Kind, Operation, Value};
-
-/// Random access to the events of a history, regardless of how they are stored.
-pub(crate) trait Events: Sync {
-    /// Returns the number of events.
-    fn event_count(&self) -> usize;
-
-    /// Returns the event at position `position`, which must be in range. An implementation may decode the event into
-    /// `scratch`, which is faster than allocating a new event each time.
-    fn event_at<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event;
-
-    /// Returns the index of the event at position `position`.
-    fn index(&self, position: usize) -> u64;
-
-    /// Returns the process and type of a client event without decoding its other fields. Returns `None` for other
-    /// events.
-    fn process_and_kind(&self, position: usize) -> Option<(u64, Kind)>;
-}
-
-impl Events for History {
-    fn event_count(&self) -> usize {
-        self.events.len()
-    }
-
-    fn event_at<'e>(&'e self, position: usize, _: &'e mut Event) -> &'e Event {
-        &self.events[position]
-    }
-
-    fn index(&self, position: usize) -> u64 {
-        self.events[position].index
-    }
-
-    fn process_and_kind(&self, position: usize) -> Option<(u64, Kind)> {
-        let event = &self.events[position];
-        Some((event.client_process()?, event.kind))
-    }
-}
-
-/// The positions of an operation's invocation and completion.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Span {
-    pub(crate) invoked_at: u32,
-    /// The position of the completion, or [`NO_POSITION`] if the operation never completed.
-    pub(crate) completed_at: u32,
-}
-
-/// The sentinel position of an event that does not exist.
-pub(crate) const NO_POSITION: u32 = u32::MAX;
-
-/// Scratch buffers for decoding the two events of an operation.
-pub(crate) struct OperationScratch {
-    invocation: Event,
-    completion: Event,
-}
-
-impl Default for OperationScratch {
-    fn default() -> OperationScratch {
-        OperationScratch { invocation: Event::placeholder(), completion: Event::placeholder() }
-    }
-}
-
-impl Span {
-    /// Returns the operation, decoding its events into `scratch` if necessary.
-    pub(crate) fn operation<'e>(self, events: &'e dyn Events, scratch: &'e mut OperationScratch) -> Operation<'e> {
-        let (invoked_at, completed_at) = (self.invoked_at as usize, self.completed_at as usize);
-        let is_completed = self.completed_at != NO_POSITION;
-        Operation {
-            invocation: events.event_at(invoked_at, &mut scratch.invocation),
-            completion: is_completed.then(|| events.event_at(completed_at, &mut scratch.completion)),
-            invoked_at,
-            completed_at: is_completed.then_some(completed_at),
-        }
-    }
-}
-
-/// Returns the spans of the client operations in invocation order. The error identifies the first event that cannot be
-/// paired.
-pub(crate) fn operation_spans(events: &dyn Events) -> Result<Vec<Span>, PairingError> {
-    let mut spans: Vec<Span> = Vec::with_capacity(events.event_count() / 2);
-    let mut open_operations = OpenOperations::default();
-    for position in 0..events.event_count() {
-        let Some((process, kind)) = events.process_and_kind(position) else { continue };
-        let event_index = || events.index(position);
-        let slot = open_operations.slot(process);
-        if kind == Kind::Invoke {
-            if *slot != NO_POSITION {
-                let open_index = events.index(spans[*slot as usize].invoked_at as usize);
-                return Err(PairingError::TwoAtOnce { index: event_index(), process, open: open_index });
-            }
-            *slot = to_u32(spans.len());
-            spans.push(Span { invoked_at: to_u32(position), completed_at: NO_POSITION });
-        } else if *slot == NO_POSITION {
-            return Err(PairingError::NotInvoked { index: event_index(), process });
-        } else {
-            spans[std::mem::replace(slot, NO_POSITION) as usize].completed_at = to_u32(position);
-        }
-    }
-    Ok(spans)
-}
-
-/// Maps each process to its open operation, or to [`NO_POSITION`]. Nearly all process numbers are small, so those are
-/// stored in a vector.
-#[derive(Default)]
-pub(crate) struct OpenOperations {
-    /// The slots of the processes with small numbers, indexed by process number.
-    dense: Vec<u32>,
-    /// The slots of the remaining processes.
-    sparse: BTreeMap<u64, u32>,
-}
-
-impl OpenOperations {
-    /// Returns the slot that holds the process's open operation.
-    pub(crate) fn slot(&mut self, process: u64) -> &mut u32 {
-        const DENSE_LIMIT: u64 = 1 << 20;
-        if process >= DENSE_LIMIT {
-            return self.sparse.entry(process).or_insert(NO_POSITION);
-        }
-        let process = usize::try_from(process).expect("the value is less than 2^20");
-        if process >= self.dense.len() {
-            self.dense.resize(process + 1, NO_POSITION);
-        }
-        &mut self.dense[process]
-    }
-}
+use super::column::Column;
+use super::{History, to_u32};
+use crate::hash::HashMap;
 
 /// An error that explains why the events of a history cannot be paired into operations.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -139,7 +26,8 @@ pub enum PairingError {
         /// The process that completed the operation.
         process: u64,
     },
-    /// A process invoked an operation while its previous operation was still open.
+    /// A process invoked an operation while its previous operation was still open, and the completion of that operation
+    /// does not have the time of the new invocation.
     #[error(
         "event {index}: process {process} invokes an operation while its operation from event {open} is still open"
     )]
@@ -153,45 +41,114 @@ pub enum PairingError {
     },
 }
 
-impl Event {
-    /// Returns whether a client, as opposed to the nemesis or another actor, caused this event.
-    pub(crate) fn is_client(&self) -> bool {
-        self.client_process().is_some()
+/// The pairs among the client events so far. Every event is identified by its position.
+#[derive(Clone, Default)]
+pub(super) struct Pairing {
+    /// The distance from each event to the other event of its operation, or 0 if there is no such event.
+    distances: Column,
+    /// Every process that has an event, with its open invocations.
+    processes: HashMap<u64, Option<OpenInvocations>>,
+    /// Maps an open invocation to the next invocation of its process.
+    successors: BTreeMap<u32, Successor>,
+    /// The first event that no later event can pair.
+    first_unpaired: Option<Unpaired>,
+    invocation_count: usize,
+}
+
+/// The ends of the queue of a process. [`Pairing::successors`] has the links between them.
+#[derive(Clone, Copy)]
+struct OpenInvocations {
+    oldest: u32,
+    newest: u32,
+}
+
+#[derive(Clone, Copy)]
+struct Successor {
+    position: u32,
+    time: Duration,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Unpaired {
+    position: u32,
+    /// The invocation that was still open, if the event is an invocation.
+    open: Option<u32>,
+}
+
+impl Unpaired {
+    fn keep_if_first(self, first: &mut Option<Unpaired>) {
+        *first = Some(first.map_or(self, |first| first.min(self)));
     }
 }
 
-impl<'h> Operation<'h> {
-    /// Returns the key that the operation was invoked on.
-    pub(crate) fn key(&self) -> &'h Value {
-        &self.invocation.key
+impl Pairing {
+    /// Records an invocation.
+    #[inline]
+    pub(super) fn invoke(&mut self, position: usize, process: u64, time: Duration) {
+        let position = to_u32(position);
+        self.invocation_count += 1;
+
+        match self.processes.entry(process).or_default() {
+            Some(open) => {
+                self.successors.insert(open.newest, Successor { position, time });
+                open.newest = position;
+            }
+            idle @ None => *idle = Some(OpenInvocations { oldest: position, newest: position }),
+        }
     }
 
-    /// Returns the value that the operation was invoked with.
-    pub(crate) fn argument(&self) -> &'h Value {
-        &self.invocation.value
-    }
-
-    /// Returns the positions of the invocation and, if there is one, the completion.
-    pub(crate) fn positions(&self) -> impl Iterator<Item = usize> + use<> {
-        [self.invoked_at].into_iter().chain(self.completed_at)
-    }
-}
-
-impl History {
-    /// Returns the events of the clients, without the nemesis events.
-    #[doc(hidden)]
-    pub fn client_events(&self) -> impl Iterator<Item = &Event> {
-        self.events.iter().filter(|event| event.client_process().is_some())
-    }
-
-    /// Returns the client operations in invocation order. The error identifies the first event that cannot be paired.
-    pub fn operations(&self) -> Result<Vec<Operation<'_>>, PairingError> {
-        let to_operation = |span: Span| {
-            let invoked_at = span.invoked_at as usize;
-            let completed_at = (span.completed_at != NO_POSITION).then_some(span.completed_at as usize);
-            let completion = completed_at.map(|position| &self.events[position]);
-            Operation { invocation: &self.events[invoked_at], completion, invoked_at, completed_at }
+    /// Records a completion, and returns the position of its invocation.
+    #[inline]
+    pub(super) fn complete(&mut self, position: usize, process: u64, time: Duration) -> Option<usize> {
+        let queue = self.processes.entry(process).or_default();
+        let Some(OpenInvocations { mut oldest, newest }) = queue.take() else {
+            Unpaired { position: to_u32(position), open: None }.keep_if_first(&mut self.first_unpaired);
+            return None;
         };
-        Ok(operation_spans(self)?.into_iter().map(to_operation).collect())
+
+        while oldest != newest {
+            let next = self.successors.remove(&oldest).expect("only the newest invocation has no successor");
+            if next.time == time {
+                *queue = Some(OpenInvocations { oldest: next.position, newest });
+                break;
+            }
+            // The older invocation stays without a completion, so that the rest of a fragment still pairs up.
+            Unpaired { position: next.position, open: Some(oldest) }.keep_if_first(&mut self.first_unpaired);
+            oldest = next.position;
+        }
+
+        let invoked_at = oldest as usize;
+        self.distances.set_usize(invoked_at, position - invoked_at);
+        self.distances.set_usize(position, position - invoked_at);
+        Some(invoked_at)
+    }
+
+    /// Returns the distance from an event to the other event of its operation.
+    #[inline]
+    pub(super) fn distance(&self, position: usize) -> Option<usize> {
+        Some(self.distances.get_usize(position)).filter(|&distance| distance > 0)
+    }
+
+    pub(super) fn invocation_count(&self) -> usize {
+        self.invocation_count
+    }
+
+    pub(super) fn process_count(&self) -> usize {
+        self.processes.len()
+    }
+
+    /// Returns an error for the first event of `history` that cannot be paired.
+    pub(super) fn validate(&self, history: &History) -> Result<(), PairingError> {
+        let waiting =
+            self.successors.iter().map(|(&open, next)| Unpaired { position: next.position, open: Some(open) });
+        let Some(Unpaired { position, open }) = waiting.chain(self.first_unpaired).min() else { return Ok(()) };
+
+        let event = history.event(position as usize);
+        let index = event.index;
+        let process = event.client_process().expect("only client events are paired");
+        Err(match open {
+            Some(open) => PairingError::TwoAtOnce { index, process, open: history.event(open as usize).index },
+            None => PairingError::NotInvoked { index, process },
+        })
     }
 }

@@ -83,7 +83,7 @@ impl OutcomeCounter {
         match operation.outcome() {
             Outcome::Ok(_) => {
                 self.ok_latencies
-                    .push(completion_time(operation).unwrap_or_default().saturating_sub(operation.invocation.time));
+                    .push(completion_time(operation).unwrap_or_default().saturating_sub(operation.invocation().time));
             }
             Outcome::Fail => self.fail_count += 1,
             Outcome::Info => self.info_count += 1,
@@ -115,12 +115,12 @@ impl OutcomeCounter {
 
 /// Returns the completion time, or `None` if the operation never completed.
 fn completion_time(operation: &Operation<'_>) -> Option<Duration> {
-    operation.completion.map(|event| event.time)
+    operation.completion().map(|event| event.time)
 }
 
 /// Returns whether an operation overlaps a time window. An operation that never completed extends indefinitely.
 fn overlaps(operation: &Operation<'_>, (from, to): (Duration, Duration)) -> bool {
-    operation.invocation.time <= to && completion_time(operation).is_none_or(|end| end >= from)
+    operation.invocation().time <= to && completion_time(operation).is_none_or(|end| end >= from)
 }
 
 fn summarize_by<'a, 'h: 'a>(
@@ -137,7 +137,7 @@ fn summarize_by<'a, 'h: 'a>(
 }
 
 fn node_name<'h>(operation: &Operation<'h>) -> Option<&'h str> {
-    operation.invocation.node.as_deref()
+    operation.invocation().node
 }
 
 fn summarize<'a, 'h: 'a>(operations: impl Iterator<Item = &'a Operation<'h>>) -> Summary {
@@ -155,7 +155,7 @@ impl Stats {
 
     /// Like [`Stats::from_history`], for operations that are already paired.
     pub fn from_operations(mut operations: Vec<Operation<'_>>, windows: &[(Duration, Duration)]) -> Stats {
-        operations.sort_by_key(|operation| operation.invocation.time);
+        operations.sort_by_key(|operation| operation.invocation().time);
         let all_ops = || operations.iter();
 
         let mut is_outside = vec![true; operations.len()];
@@ -192,7 +192,7 @@ fn for_each_window(
     let mut sorted_windows = windows.to_vec();
     sorted_windows.sort_unstable();
 
-    let count_invoked_by = |time| operations.partition_point(|operation| operation.invocation.time <= time);
+    let count_invoked_by = |time| operations.partition_point(|operation| operation.invocation().time <= time);
     let mut in_flight = Vec::new();
     let mut invoked_count = 0;
     for (from, to) in sorted_windows {

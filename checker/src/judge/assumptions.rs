@@ -5,8 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::inference::{self, is_read};
 use super::results::UpdateResults;
 use super::{Interpretation, absent, parse_initial_value, tuples, unwritten_value_policy};
-use crate::history::compact::{CompactHistory, NIL};
-use crate::history::{Events, OperationScratch, operation_spans};
 use crate::linearizable::rejections::is_rejection;
 use crate::linearizable::{self, Options};
 use crate::objects::kafka;
@@ -172,13 +170,13 @@ pub(super) fn about_results(interpretation: &Interpretation<'_>, verdict: &Verdi
     let history = interpretation.history();
     let violations = if let Verdict::Invalid(violations) = verdict { &violations[..] } else { &[] };
 
-    if inference::is_register(model) && history.events.iter().any(is_rejection) {
+    if inference::is_register(model) && history.events().any(is_rejection) {
         if !linearizable::NAMES.contains(&model) {
             return violations.is_empty().then_some(Assumption::RejectionsAreNotChecked);
         }
         let cited_indices: BTreeSet<&u64> = violations.iter().flat_map(|evidence| &evidence.operations).collect();
         let is_cited_rejection = |operation: &Operation<'_>| {
-            operation.completion.is_some_and(is_rejection) && cited_indices.contains(&operation.index())
+            operation.completion().is_some_and(is_rejection) && cited_indices.contains(&operation.index())
         };
         return history
             .operations()
@@ -281,8 +279,8 @@ pub(super) fn behind_violations(
 /// Returns whether there are several increments, and none has the same value as another on its key. The results of Redis's
 /// `INCR` look like that.
 fn has_distinct_amounts(operations: &[Operation<'_>]) -> bool {
-    let adds = || operations.iter().filter(|operation| operation.f() == "add").map(|add| add.invocation);
-    let amounts: BTreeSet<_> = adds().map(|add| (&add.key, &add.value)).collect();
+    let adds = || operations.iter().filter(|operation| operation.f() == "add").map(|add| add.invocation());
+    let amounts: BTreeSet<_> = adds().map(|add| (add.key, add.value)).collect();
     amounts.len() == adds().count()
         && amounts.iter().zip(amounts.iter().skip(1)).any(|(first, second)| first.0 == second.0)
 }
@@ -295,11 +293,11 @@ pub(super) fn is_word(result: &Value) -> bool {
 /// Returns a word that one of the culprits returned, although no operation wrote it to that key.
 fn unwritten_word<'h>(operations: &[Operation<'h>], culprit_indices: &BTreeSet<u64>) -> Option<&'h Value> {
     let culprits = operations.iter().filter(|operation| culprit_indices.contains(&operation.index()));
-    let results = culprits.filter_map(|read| Some((read.key(), &read.completion?.value)));
+    let results = culprits.filter_map(|read| Some((read.key(), read.completion()?.value)));
     let mut words: BTreeSet<_> = results.filter(|(_, result)| is_word(result)).collect();
 
     for operation in operations.iter().filter(|operation| !is_read(operation.f())) {
-        let Event { key, value, .. } = operation.invocation;
+        let Event { key, value, .. } = operation.invocation();
         words.remove(&(key, value.last_or_self()));
     }
     words.first().map(|(_, word)| *word)
@@ -315,17 +313,17 @@ fn first_reads<'o, 'h>(operations: &'o [Operation<'h>]) -> impl Iterator<Item = 
 
 /// Returns a scalar that could be the initial value of a register: it was never written to its key, and it was observed
 /// by an operation that began before any update of that key was acknowledged.
-pub(super) fn unwritten_first_value(events: &dyn Events) -> Option<Value> {
-    let spans = operation_spans(events).ok()?;
-    let mut scratch = OperationScratch::default();
+pub(super) fn unwritten_first_value(history: &History) -> Option<Value> {
+    let operations = history.iter_operations().ok()?;
 
     let mut first_acknowledgments: BTreeMap<Value, usize> = BTreeMap::new();
     let mut candidates = BTreeSet::new();
-    for span in &spans {
-        let operation = span.operation(events, &mut scratch);
-        let (Outcome::Ok(result), Some(completed_at)) = (operation.outcome(), operation.completed_at) else { continue };
-        let Event { key, value: argument, .. } = operation.invocation;
-        if first_acknowledgments.get(key).is_some_and(|position| *position < operation.invoked_at) {
+    for operation in operations.clone() {
+        let (Outcome::Ok(result), Some(completed_at)) = (operation.outcome(), operation.completed_at()) else {
+            continue;
+        };
+        let Event { key, value: argument, .. } = operation.invocation();
+        if first_acknowledgments.get(key).is_some_and(|position| *position < operation.invoked_at()) {
             continue;
         }
         let observed_value = match (operation.f(), argument.as_list()) {
@@ -342,8 +340,8 @@ pub(super) fn unwritten_first_value(events: &dyn Events) -> Option<Value> {
         }
     }
 
-    for span in spans {
-        let Event { f, key, value, .. } = span.operation(events, &mut scratch).invocation;
+    for operation in operations {
+        let Event { f, key, value, .. } = operation.invocation();
         if !is_read(f) {
             let written_value = value.last_or_self();
             candidates.remove(&(key.clone(), written_value.clone()));
@@ -375,29 +373,11 @@ pub(super) fn ignored_nil_reads(history: &History) -> Option<Assumption> {
     let (mut nil_count, mut has_write, mut has_nil_after_write) = (0_u64, false, false);
     let completions = history.client_events().filter(|event| event.kind == Kind::Ok);
     for event in completions {
-        if matches!(&*event.f, "read" | "get" | "txn") && returned_nil(event) {
+        if matches!(event.f, "read" | "get" | "txn") && returned_nil(&event) {
             nil_count += 1;
             has_nil_after_write |= has_write;
         }
-        has_write |= !matches!(&*event.f, "read" | "get");
-    }
-    (nil_count > 0).then_some(Assumption::NilReadsAreUnknown { count: nil_count, is_after_write: has_nil_after_write })
-}
-
-/// Like [`ignored_nil_reads`], but for the compact history of a register.
-pub(super) fn compact_ignored_nil_reads(init: Option<&str>, compact: &CompactHistory) -> Option<Assumption> {
-    if !ignores_nil_reads("register", init) {
-        return None;
-    }
-    let read_id = compact.cells.lookup_text("read");
-    let (mut nil_count, mut has_write, mut has_nil_after_write) = (0, false, false);
-    for position in (0..compact.len()).filter(|&position| compact.kind(position) == Some(Kind::Ok)) {
-        if Some(compact.op_name_id(position)) != read_id {
-            has_write = true;
-        } else if compact.value(position) == NIL {
-            nil_count += 1;
-            has_nil_after_write |= has_write;
-        }
+        has_write |= !matches!(event.f, "read" | "get");
     }
     (nil_count > 0).then_some(Assumption::NilReadsAreUnknown { count: nil_count, is_after_write: has_nil_after_write })
 }

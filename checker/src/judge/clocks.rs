@@ -9,10 +9,9 @@
 //! history satisfy the model, the verdict is unknown.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
-use crate::formats::sort_by_clock;
+use crate::formats::{owned, sort_by_clock};
 use crate::{Actor, Event, History, Kind, Value};
 
 /// The maximum number of machines that are supported.
@@ -42,9 +41,9 @@ pub fn explain_by_clock_skew(history: &History, is_valid: impl Fn(&History) -> b
 }
 
 struct ClockConstraints<'h> {
-    machines: Vec<&'h Arc<str>>,
+    machines: Vec<&'h str>,
     /// The index of the machine that each process runs on.
-    machine_by_process: BTreeMap<&'h Actor, usize>,
+    machine_by_process: BTreeMap<Actor<'h>, usize>,
     /// For each (writer, reader) pair of machines, how much more the writer's clock may be advanced than the reader's,
     /// in nanoseconds. The bound ensures that no read completes before its write is invoked.
     bounds: BTreeMap<(usize, usize), i128>,
@@ -55,14 +54,13 @@ impl<'h> ClockConstraints<'h> {
     /// machines or too many, or if a process runs on several machines.
     fn from_history(history: &'h History) -> Option<ClockConstraints<'h>> {
         let (mut machines, mut machine_by_process) = (Vec::new(), BTreeMap::new());
-        for event in &history.events {
-            let node = event.node.as_ref()?;
+        for event in history.events() {
+            let node = event.node?;
             let machine = machines.iter().position(|machine| *machine == node).unwrap_or_else(|| {
                 machines.push(node);
                 machines.len() - 1
             });
-            if machines.len() > MAX_MACHINES || *machine_by_process.entry(&event.process).or_insert(machine) != machine
-            {
+            if machines.len() > MAX_MACHINES || *machine_by_process.entry(event.process).or_insert(machine) != machine {
                 return None;
             }
         }
@@ -73,13 +71,13 @@ impl<'h> ClockConstraints<'h> {
 
     fn collect_bounds(&mut self, history: &'h History) {
         // A value that is written more than once does not identify its writer, so it is ignored.
-        let mut unique_writes: BTreeMap<(&Value, &Value), Option<&Event>> = BTreeMap::new();
-        for event in history.events.iter().filter(|event| event.kind == Kind::Invoke) {
+        let mut unique_writes: BTreeMap<(&Value, &Value), Option<Event<'_>>> = BTreeMap::new();
+        for event in history.events().filter(|event| event.kind == Kind::Invoke) {
             for written_pair in accessed_values(event, true) {
                 unique_writes.entry(written_pair).and_modify(|first| *first = None).or_insert(Some(event));
             }
         }
-        for completion in history.events.iter().filter(|event| event.kind == Kind::Ok) {
+        for completion in history.events().filter(|event| event.kind == Kind::Ok) {
             for read_pair in accessed_values(completion, false) {
                 let Some(write) = unique_writes.get(&read_pair).copied().flatten() else { continue };
                 let (writer, reader) =
@@ -126,17 +124,17 @@ impl<'h> ClockConstraints<'h> {
     }
 
     fn apply_offsets(&self, history: &History, offsets: &[i128]) -> History {
-        let mut events = history.events.clone();
+        let mut events = history.events().map(owned::Event::from).collect::<Vec<_>>();
         for event in &mut events {
-            let offset_ns = u64::try_from(offsets[self.machine_by_process[&event.process]]).unwrap_or(u64::MAX);
+            let offset_ns = u64::try_from(offsets[self.machine_by_process[&event.view().process]]).unwrap_or(u64::MAX);
             event.time = event.time.saturating_add(Duration::from_nanos(offset_ns));
         }
         let (order, _) = sort_by_clock(&events, &|event| event.time.as_nanos());
-        History { events: order.into_iter().map(|position| events[position].clone()).collect() }
+        order.into_iter().map(|position| events[position].view()).collect()
     }
 
     fn describe_offsets(&self, offsets: &[i128]) -> String {
-        let describe_clock = |(machine, offset): (&&Arc<str>, &i128)| {
+        let describe_clock = |(machine, offset): (&&str, &i128)| {
             let offset = if *offset < 1_000_000 {
                 format!("{offset} ns")
             } else {
@@ -159,9 +157,9 @@ fn to_nanos(time: Duration) -> i128 {
 }
 
 /// Returns the key-value pairs that an event writes if `select_writes` is set, and the pairs that it reads otherwise.
-fn accessed_values(event: &Event, select_writes: bool) -> Vec<(&Value, &Value)> {
-    if &*event.f != "txn" {
-        return if event.value.is_nil() { Vec::new() } else { vec![(&event.key, &event.value)] };
+fn accessed_values(event: Event<'_>, select_writes: bool) -> Vec<(&Value, &Value)> {
+    if event.f != "txn" {
+        return if event.value.is_nil() { Vec::new() } else { vec![(event.key, event.value)] };
     }
     let mut pairs = Vec::new();
     for step in event.value.as_list().unwrap_or_default() {

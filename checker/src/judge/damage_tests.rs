@@ -160,7 +160,7 @@ fn verdict(model: &str, history: &History) -> Option<Verdict> {
     formats::write(Format::Edn, history, &mut text).unwrap();
     let imported = formats::read(&text[..], None).ok().filter(|imported| imported.lint().errors.is_empty())?;
     // A result that is no longer an acknowledgment makes the outcome unknown, and the file says less than before.
-    if imported.history.events.iter().any(|event| event.kind == Kind::Info) {
+    if imported.history.events().any(|event| event.kind == Kind::Info) {
         return None;
     }
     Some(judge(model, None, &imported.history, Options::default()).unwrap().verdict)
@@ -172,16 +172,20 @@ fn a_damaged_result_passes_only_if_it_is_legal() {
     for (models, operations, is_legal) in CASES {
         let (valid_history, positions) = build_history(operations);
         let results = |history: &History| -> Vec<Value> {
-            positions.iter().map(|position| history.events[*position].value.clone()).collect()
+            positions.iter().map(|position| history.event(*position).value.clone()).collect()
         };
         let damaged_history = |seed| {
             let mut rng = SplitMix(seed);
             let mut history = valid_history.clone();
             let [position, other_position] = [(); 2].map(|()| positions[rng.index(positions.len())]);
-            match history.events.get_disjoint_mut([position, other_position]) {
-                Ok([first, second]) if rng.below(3) == 0 => std::mem::swap(&mut first.value, &mut second.value),
-                _ => damage_value(&mut rng, &mut history.events[position].value),
+            let mut value = history.event(position).value.clone();
+            if position != other_position && rng.below(3) == 0 {
+                history.set_value(other_position, &value);
+                value = valid_history.event(other_position).value.clone();
+            } else {
+                damage_value(&mut rng, &mut value);
             }
+            history.set_value(position, &value);
             history
         };
 

@@ -5,17 +5,16 @@
 //! the store refused another delete because the key was absent.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use crate::models::register::CLEAR_OPERATION;
 use crate::{Event, History, Kind, Operation, Value};
 
 /// Renames every unconditional `delete` to [`CLEAR_OPERATION`].
 pub(super) fn rename_unconditional_deletes(history: Cow<'_, History>) -> Cow<'_, History> {
-    let is_delete = |event: &Event| &*event.f == "delete" && event.is_client();
+    let is_delete = |event: Event<'_>| event.f == "delete" && event.is_client();
     let reports_absence =
-        |event: &Event| is_delete(event) && event.kind == Kind::Ok && event.value.as_refused() == Some(&Value::Nil);
-    if !history.events.iter().any(is_delete) || history.events.iter().any(reports_absence) {
+        |event: Event<'_>| is_delete(event) && event.kind == Kind::Ok && event.value.as_refused() == Some(&Value::Nil);
+    if !history.operation_names().any(|name| name == "delete") || history.events().any(reports_absence) {
         return history;
     }
     let Ok(operations) = history.operations() else { return history };
@@ -25,9 +24,9 @@ pub(super) fn rename_unconditional_deletes(history: Cow<'_, History>) -> Cow<'_,
         .filter(|operation| !reports_key_existed(operation))
         .flat_map(Operation::positions)
         .collect();
-    let (mut history, clear_name) = (history.into_owned(), Arc::<str>::from(CLEAR_OPERATION));
+    let mut history = history.into_owned();
     for position in unconditional_positions {
-        history.events[position].f = clear_name.clone();
+        history.set_f(position, CLEAR_OPERATION);
     }
     Cow::Owned(history)
 }

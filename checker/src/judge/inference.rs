@@ -121,12 +121,9 @@ pub(crate) fn normalize_op_names<'h>(model: &str, history: &'h History) -> Cow<'
 
 fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
     let mut renamed = Cow::Borrowed(history);
-    for (position, event) in history.events.iter().enumerate() {
-        if event.is_client()
-            && !operations.contains(&&*event.f)
-            && let Some(name) = resolve_alias(operations, &event.f)
-        {
-            renamed.to_mut().events[position].f = name.into();
+    for alias in history.operation_names().filter(|name| !operations.contains(name)) {
+        if let Some(name) = resolve_alias(operations, alias) {
+            renamed.to_mut().rename(alias, name);
         }
     }
     renamed
@@ -330,7 +327,7 @@ fn returns_counter_values(history: &History, profile: &HistoryProfile<'_>) -> bo
 fn has_reentrant_acquire(history: &History) -> bool {
     let mut holders = BTreeSet::new();
     history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
-        "acquire" | "lock" => !holders.insert(&event.process),
+        "acquire" | "lock" => !holders.insert(event.process),
         _ => {
             holders.remove(&event.process);
             false

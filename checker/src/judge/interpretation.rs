@@ -80,11 +80,11 @@ impl<'a> Interpretation<'a> {
         if assumptions::ignores_nil_reads(self.model, self.init) {
             self.assumptions.extend(assumptions::ignored_nil_reads(&self.history));
             if inference::is_counter(self.model) {
-                absent::change_nil_reads(&mut self.history, |read| read.kind = Kind::Info);
+                absent::change_nil_reads(&mut self.history, |history, read| history.set_kind(read, Kind::Info));
             }
         } else if let Some(value) = absent::value_of_missing_key(self.model)
             && parse_initial_value(self.init).is_ok_and(|initial| initial.is_nil() || initial == value)
-            && absent::change_nil_reads(&mut self.history, |read| read.value = value.clone())
+            && absent::change_nil_reads(&mut self.history, |history, read| history.set_value(read, &value))
             && inference::is_counter(self.model)
         {
             self.assumptions.push(Assumption::NilCounterIsZero);

@@ -4,8 +4,6 @@ mod absent;
 mod assumptions;
 #[doc(hidden)]
 pub mod clocks;
-#[doc(hidden)]
-pub mod compact;
 mod deletes;
 #[doc(hidden)]
 pub mod inference;
@@ -30,7 +28,6 @@ use crate::registers::convergence::Convergence;
 use crate::registers::sequential::Sequential;
 use crate::registers::session::{Guarantee, Session};
 use crate::txn::bank::Bank;
-use crate::txn::compact_sessions::CompactSessions;
 use crate::txn::register_levels::{levels_with_unwritten_policy, with_initial_as_nil};
 use crate::txn::{self, Model, UnwrittenValuePolicy, predicates};
 use crate::verdict::catch_panic;
@@ -157,7 +154,10 @@ fn check(model: &str, init: Option<&str>, history: &History, options: Options) -
 /// or equal values different, so the violation is not certain.
 fn downgrade_if_rounded(verdict: Verdict, history: &History) -> Verdict {
     let is_rounded = |value: &Value| matches!(value, Value::Number(number) if is_truncated_number(number));
-    match history.events.iter().find(|event| is_rounded(&event.value)).filter(|_| verdict.is_invalid()) {
+    if !verdict.is_invalid() {
+        return verdict;
+    }
+    match history.events().find(|event| is_rounded(event.value)) {
         Some(Event { index, value, .. }) => Verdict::undecided(format!(
             "#{index} contains {value}, a number that a spreadsheet rounded; save the column as text"
         )),
@@ -205,7 +205,7 @@ fn check_each_key(
     }
     let mut histories_by_key: BTreeMap<Value, History> = BTreeMap::new();
     for event in history.client_events() {
-        histories_by_key.entry(event.key.clone()).or_default().events.push(event.clone());
+        histories_by_key.entry(event.key.clone()).or_default().push(event);
     }
     let mut combined_result: Option<Judgement> = None;
     for history in histories_by_key.values() {
@@ -359,15 +359,6 @@ fn check_transactions(model: &str, unwritten_policy: UnwrittenValuePolicy, histo
         "rw-register(session)" => session_judgement(txn::levels_up_to(history, required_level), required_level)?,
         _ => return None,
     })
-}
-
-/// Returns the same result as [`judge`] for sessions from the fast reader. Returns `None` if the model does not apply
-/// to them.
-pub fn check_plain_sessions(model: &str, init: Option<&str>, sessions: &CompactSessions) -> Option<Judgement> {
-    let (workload, level, required_level) = parse_txn_model(model);
-    let required_level = required_level.filter(|_| workload == "rw-register(session)" && level.is_some())?;
-    require_empty_initial(model, init).ok()?;
-    session_judgement(sessions.levels_up_to(required_level), required_level)
 }
 
 fn session_judgement(mut levels: BTreeMap<Model, Verdict>, required_level: Model) -> Option<Judgement> {

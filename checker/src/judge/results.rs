@@ -24,7 +24,7 @@ pub(super) struct UpdateResults<'h>(Vec<(Operation<'h>, i64)>);
 
 impl<'h> UpdateResults<'h> {
     pub(super) fn find(history: &'h History) -> UpdateResults<'h> {
-        if !history.events.iter().any(|event| is_counter_update(&event.f)) {
+        if !history.operation_names().any(is_counter_update) {
             return UpdateResults(Vec::new());
         }
         let with_result = |operation: Operation<'h>| match operation.outcome() {
@@ -33,7 +33,7 @@ impl<'h> UpdateResults<'h> {
         };
         let mut results: Vec<_> =
             history.operations().unwrap_or_default().into_iter().filter_map(with_result).collect();
-        let new_results = results.iter().filter(|(update, result)| update.invocation.value != Value::Int(*result));
+        let new_results = results.iter().filter(|(update, result)| *update.argument() != Value::Int(*result));
         let names: BTreeSet<&str> = new_results.map(|(update, _)| update.f()).collect();
         results.retain(|(update, _)| names.contains(update.f()));
         UpdateResults(results)
@@ -58,8 +58,8 @@ impl<'h> UpdateResults<'h> {
         for (update, result) in &self.0 {
             let offset = if convention == Convention::NewValue { Some(0) } else { update_amount(update) };
             let new_value = offset.and_then(|offset| result.checked_add(offset));
-            if let (Some(position), Some(new_value)) = (update.completed_at, new_value) {
-                history.events[position].value = new_value_response(new_value);
+            if let (Some(position), Some(new_value)) = (update.completed_at(), new_value) {
+                history.set_value(position, &new_value_response(new_value));
             }
         }
         history
@@ -68,8 +68,8 @@ impl<'h> UpdateResults<'h> {
 
 /// Replaces the 0 that an `acquire` returned with `false`, if the other acquires returned 1, like Redis's `SETNX`.
 pub(super) fn convert_acquire_flags(history: &mut Cow<'_, History>) {
-    let acquisitions = history.events.iter().filter(|event| event.kind == Kind::Ok && &*event.f == "acquire");
-    let results: BTreeSet<&Value> = acquisitions.map(|event| &event.value).collect();
+    let acquisitions = history.events().filter(|event| event.kind == Kind::Ok && event.f == "acquire");
+    let results: BTreeSet<&Value> = acquisitions.map(|event| event.value).collect();
     if results != BTreeSet::from([&Value::Int(0), &Value::Int(1)]) {
         return;
     }
@@ -78,11 +78,11 @@ pub(super) fn convert_acquire_flags(history: &mut Cow<'_, History>) {
     let is_refusal = |acquire: &&Operation<'_>| {
         acquire.f() == "acquire"
             && acquire.outcome() == Outcome::Ok(&Value::Int(0))
-            && acquire.invocation.value != Value::Int(0)
+            && *acquire.argument() != Value::Int(0)
     };
     let positions: Vec<usize> =
-        operations.iter().filter(is_refusal).filter_map(|acquire| acquire.completed_at).collect();
+        operations.iter().filter(is_refusal).filter_map(|acquire| acquire.completed_at()).collect();
     for position in positions {
-        history.to_mut().events[position].value = Value::Bool(false);
+        history.to_mut().set_value(position, &Value::Bool(false));
     }
 }

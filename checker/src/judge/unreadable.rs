@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::Judgement;
 use super::inference::{self, is_read};
-use super::{Judgement, tuples};
 use crate::excerpt::truncate_for_display;
 use crate::models::register::CLEAR_OPERATION;
 use crate::objects::counter::update_amount;
@@ -32,7 +32,9 @@ impl Unreadable {
     /// Returns `None` if `model` can parse every operation that may have taken effect. `is_split` is whether the keys
     /// were taken from `[key value]` tuples.
     pub(super) fn find(model: &str, history: &History, is_split: bool) -> Option<Unreadable> {
-        let operations = operations_or_invocations(history);
+        // In a fragment that cannot be paired, each invocation is a pending operation.
+        let operations =
+            history.operations().unwrap_or_else(|_| history.invoked_operations().map(Operation::pending).collect());
         let names = operation_names(model);
         let needs_key = is_split && operations.iter().any(|operation| !operation.key().is_nil());
         // An element is only lost if the last read lacks it, so an earlier read that cannot be parsed changes nothing.
@@ -40,12 +42,12 @@ impl Unreadable {
 
         let mut unreadable: Option<Unreadable> = None;
         for operation in operations.iter().filter(|operation| may_matter(operation)) {
-            let Event { key, value, .. } = operation.invocation;
+            let Event { key, value, .. } = operation.invocation();
             let problem = match (names, operation.outcome()) {
                 (Some(names), _) if !is_known_name(names, operation.f()) => Problem::Name(names),
                 _ if needs_key && key.is_nil() => Problem::Shape(value, "a tuple [key value]"),
                 (_, Outcome::Ok(result))
-                    if final_set_reads.contains(&operation.invoked_at) && !is_list_or_nil(result) =>
+                    if final_set_reads.contains(&operation.invoked_at()) && !is_list_or_nil(result) =>
                 {
                     Problem::Shape(result, "a list of elements")
                 }
@@ -75,7 +77,7 @@ impl Unreadable {
         let operations = history.operations().unwrap_or_default();
         let unaffected = operations.iter().filter(|operation| !self.keys.contains(operation.key()));
         let positions: BTreeSet<usize> = unaffected.flat_map(Operation::positions).collect();
-        History { events: positions.into_iter().map(|position| history.events[position].clone()).collect() }
+        positions.into_iter().map(|position| history.event(position)).collect()
     }
 
     /// Makes every verdict about the unaffected part unknown, unless it is a violation.
@@ -102,13 +104,6 @@ impl Problem<'_> {
             }
         }
     }
-}
-
-/// Returns the operations of a history. In a fragment that cannot be paired, each invocation is a pending operation.
-fn operations_or_invocations(history: &History) -> Vec<Operation<'_>> {
-    let to_operation =
-        |(invoked_at, invocation)| Operation { invocation, completion: None, invoked_at, completed_at: None };
-    history.operations().unwrap_or_else(|_| tuples::invocations(history).enumerate().map(to_operation).collect())
 }
 
 /// Returns whether the operation may have changed or observed anything.
@@ -188,7 +183,7 @@ fn is_list_or_nil(value: &Value) -> bool {
 fn last_reads(operations: &[Operation<'_>]) -> BTreeSet<usize> {
     let mut last_reads = BTreeMap::new();
     for read in operations.iter().filter(|operation| is_read(operation.f()) && may_matter(operation)) {
-        last_reads.insert(read.key(), read.invoked_at);
+        last_reads.insert(read.key(), read.invoked_at());
     }
     last_reads.into_values().collect()
 }

@@ -45,13 +45,13 @@ fn reads_written_key(operations: &[Operation<'_>], has_steps: bool) -> bool {
         let steps = WRITE_STEPS.into_iter().flat_map(|name| transaction_steps(write.argument(), name));
         let own_key = (!has_steps && VALUE_WRITES.contains(&write.f())).then_some(write.key());
         for key in steps.map(|(key, _)| key).chain(own_key) {
-            first_writes.entry(key).or_insert(write.invoked_at);
+            first_writes.entry(key).or_insert(write.invoked_at());
         }
     }
 
     operations.iter().any(|read| {
         let Some(response) = read.response() else { return false };
-        let is_earlier = |&time: &usize| Some(time) < read.completed_at && time != read.invoked_at;
+        let is_earlier = |&time: &usize| Some(time) < read.completed_at() && time != read.invoked_at();
         let is_written = |key: &Value| first_writes.get(key).is_some_and(is_earlier);
         if has_steps {
             // Some formats have no order between sessions, so a value counts wherever it was read.
@@ -77,7 +77,7 @@ fn missing_writes(
     let writes_value = |operation: &Operation<'_>| {
         let argument = operation.argument();
         if has_steps {
-            let completed_steps = operation.completion.map_or(&Value::Nil, |completion| &completion.value);
+            let completed_steps = operation.completion().map_or(&Value::Nil, |completion| completion.value);
             return [argument, completed_steps]
                 .into_iter()
                 .any(|steps| step_values(steps, &WRITE_STEPS).any(has_value));
@@ -112,14 +112,14 @@ fn missing_writes(
 /// Returns a warning if the history writes values, but no read of them completed.
 #[doc(hidden)]
 pub fn missing_reads(history: &History) -> Option<&'static str> {
-    let has_read = history.events.iter().any(|event| event.kind == Kind::Ok && returns_value(&event.f));
-    let needs_read = |event: &Event| {
+    let has_read = history.events().any(|event| event.kind == Kind::Ok && returns_value(&event.f));
+    let needs_read = |event: Event<'_>| {
         returns_value(&event.f)
-            || VALUE_WRITES.contains(&&*event.f)
-            || matches!(&*event.f, "delete")
+            || VALUE_WRITES.contains(&event.f)
+            || matches!(event.f, "delete")
             || is_counter_update(&event.f)
     };
-    let mut invocations = history.events.iter().filter(|event| event.kind == Kind::Invoke);
+    let mut invocations = history.events().filter(|event| event.kind == Kind::Invoke);
     (!has_read && invocations.all(needs_read)).then_some("no read completed, so a lost write would go unnoticed")
 }
 

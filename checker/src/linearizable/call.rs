@@ -1,7 +1,6 @@
 //! Decodes the operations of a history into calls, which are the input to a model.
 
 use crate::Operation;
-use crate::history::OperationScratch;
 use crate::models::{Call, Model, PENDING, Specification, Undecodable};
 
 use super::split::ObjectHistory;
@@ -28,9 +27,9 @@ pub(crate) fn decode_calls_where<S: Specification>(
     object_history: &ObjectHistory<'_>,
     should_include: &dyn Fn(usize) -> bool,
 ) -> Result<DecodedCalls<S::Model>, Undecodable> {
-    let (mut calls, mut scratch) = (Vec::new(), OperationScratch::default());
+    let mut calls = Vec::new();
     for &span in object_history.pairs.iter().filter(|span| should_include(span.invoked_at as usize)) {
-        let operation = object_history.operation(span, &mut scratch);
+        let operation = object_history.operation(span);
         let Some((op, ret_value)) = specification.decode(&operation)? else { continue };
         // A read without a result constrains nothing, so it is dropped.
         if ret_value.is_none() && S::Model::is_read(&op, None) {
@@ -43,11 +42,11 @@ pub(crate) fn decode_calls_where<S: Specification>(
 
 /// Creates the call for `operation`. It is pending unless it has a result.
 pub(super) fn new_call<Op, Ret>(operation: &Operation<'_>, op: Op, ret_value: Option<Ret>) -> Call<Op, Ret> {
-    let ret = operation.completed_at.filter(|_| ret_value.is_some()).map_or(PENDING, |position| position as u64);
+    let ret = operation.completed_at().filter(|_| ret_value.is_some()).map_or(PENDING, |position| position as u64);
     Call {
         index: operation.index(),
         process: operation.process(),
-        call: operation.invoked_at as u64,
+        call: operation.invoked_at() as u64,
         ret,
         op,
         ret_value,

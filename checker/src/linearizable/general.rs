@@ -16,7 +16,7 @@
 use super::visited::{StateTable, VisitedSet};
 use crate::Cause;
 use crate::hash::HashMap;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::limits::Budget;
 use crate::models::{Call, Calls, Model};
 

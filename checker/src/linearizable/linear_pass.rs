@@ -18,7 +18,7 @@ use crate::models::register::{Register, RegisterOp, RegisterRet};
 use crate::models::set::{GrowSet, SetOp};
 use crate::models::stack::{Stack, StackOp, StackRet};
 use crate::models::{Calls, Model, Specification};
-use crate::{Event, Kind, Operation, Value, stale_reads};
+use crate::{Actor, Event, History, Kind, Operation, Value, stale_reads};
 
 /// A violation, with the positions of its calls.
 #[derive(Debug)]
@@ -144,26 +144,33 @@ fn find_unwritten(accesses: &[Access], writes: &Writes<'_>) -> Option<Violation>
     read.position.map(Violation::NeverWritten)
 }
 
-fn find_stale(accesses: &[Access], writes: &Writes<'_>) -> Option<Violation> {
-    let to_event = |(index, access): (u64, &Access)| {
+/// Returns a history with one operation for each access. The index of its events is the index of the access.
+fn to_history(accesses: &[Access], writes: &Writes<'_>) -> History {
+    let mut events = Vec::new();
+    for (index, access) in accesses.iter().enumerate() {
+        events.push((access.invoked_at, index, Kind::Invoke));
+        if access.returned_at != PENDING {
+            events.push((access.returned_at, index, Kind::Ok));
+        }
+    }
+    events.sort_unstable();
+
+    let mut history = History::with_capacity(events.len());
+    for (_, index, kind) in events {
+        let access = &accesses[index];
         // Numbers replace the values, because some maps would be taken for refusals.
         let first_write = writes.get(&(&access.key, &access.value)).filter(|_| !access.value.is_nil());
         let value = first_write.map_or(Value::Nil, |indices| Value::Int((indices[0] as u64).cast_signed()));
         let f = if access.is_write { "write" } else { "read" };
-        Event { index, kind: Kind::Ok, f: f.into(), key: access.key.clone(), value, ..Event::placeholder() }
-    };
-    let events: Vec<Event> = (0..).zip(accesses).map(to_event).collect();
-    let mut operations = Vec::new();
-    for (access, event) in accesses.iter().zip(&events) {
-        let completed_at = usize::try_from(access.returned_at).ok().filter(|_| access.returned_at != PENDING);
-        let invoked_at = usize::try_from(access.invoked_at).ok()?;
-        operations.push(Operation {
-            invocation: event,
-            completion: completed_at.and(Some(event)),
-            invoked_at,
-            completed_at,
-        });
+        let index = index as u64;
+        history.push(Event { index, key: &access.key, value: &value, ..Event::new(Actor::Process(index), kind, f) });
     }
+    history
+}
+
+fn find_stale(accesses: &[Access], writes: &Writes<'_>) -> Option<Violation> {
+    let history = to_history(accesses, writes);
+    let operations = history.operations().expect("each access has its own process");
     let stale = stale_reads::find(&Data::new(DataType::Register, &operations, u64::MAX)).stale;
     let index = usize::try_from(stale.iter().map(Operation::index).min()?).ok()?;
 

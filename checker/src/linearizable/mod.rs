@@ -48,10 +48,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::finding::Finding;
 use crate::finding::order::NoValidOrder;
-use crate::history::Events;
 use crate::limits::Budget;
 use crate::models::{Calls, KnownObject, Specification, Undecodable};
-use crate::{Cause, Checker, CompactHistory, Evidence, History, Operation, Verdict};
+use crate::{Cause, Checker, Evidence, History, Operation, Verdict};
 
 pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, register};
 pub(crate) use by_name::{parse_initial, split_map};
@@ -176,8 +175,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         if evidence.operations.len() > evidence::MAX_LISTED_OPS {
             return;
         }
-        let mut scratch_buffers = Vec::new();
-        let operations = object_history.find_operations(&evidence.operations, &mut scratch_buffers);
+        let operations = object_history.find_operations(&evidence.operations);
         if let Some(finding) = self.to_finding(&operations, evidence) {
             evidence.summary = finding.summary();
         }
@@ -368,20 +366,20 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        self.check_events(history)
+        let budget = Budget::start(self.limits);
+        let split = try_verdict!(SplitHistory::new(history, &self.specification, &budget));
+        check_objects(split.len(), &budget, &|index, budget, is_nonvacuous| {
+            self.check_object(&split.object_history(index), budget, is_nonvacuous)
+        })
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let verdict = self.check_events(history);
+        let verdict = self.check(history);
         if let Verdict::Invalid(all_evidence) = &verdict {
             let operations = history.operations().unwrap_or_default();
             findings.extend(all_evidence.iter().filter_map(|evidence| self.to_finding(&operations, evidence)));
         }
         verdict
-    }
-
-    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        self.check_events(compact)
     }
 
     #[cfg(feature = "porcupine")]
@@ -397,16 +395,6 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
     fn set_limits(&mut self, limits: Limits) -> bool {
         self.limits = limits;
         true
-    }
-}
-
-impl<S: Specification<Model: 'static>> Linearizable<S> {
-    fn check_events(&self, events: &dyn Events) -> Verdict {
-        let budget = Budget::start(self.limits);
-        let split = try_verdict!(SplitHistory::new(events, &self.specification, &budget));
-        check_objects(split.len(), &budget, &|index, budget, is_nonvacuous| {
-            self.check_object(&split.object_history(index), budget, is_nonvacuous)
-        })
     }
 }
 

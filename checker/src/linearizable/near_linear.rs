@@ -14,7 +14,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 
 /// The return time of a call that never returned.
 pub(crate) const NO_RETURN: u32 = u32::MAX;

@@ -6,7 +6,6 @@ use super::split::ObjectHistory;
 use super::value_ids::{UNDECODED, ValueIds};
 use crate::Value;
 use crate::hash::HashMap;
-use crate::history::OperationScratch;
 use crate::models::{Model, Specification, Undecodable};
 
 /// One object's operations, converted to register steps.
@@ -82,7 +81,7 @@ pub(crate) fn register_steps<S: Specification>(
 ) -> Result<Option<RegisterSteps>, Undecodable> {
     let mut local_ids = LocalIds::new(object_history);
     let mut steps = Vec::with_capacity(object_history.pairs.len());
-    let (mut is_nonvacuous, mut scratch) = (false, OperationScratch::default());
+    let mut is_nonvacuous = false;
     for &pair in object_history.pairs {
         if pair.observed_id != UNDECODED {
             let (observed_id, written_id) =
@@ -92,7 +91,7 @@ pub(crate) fn register_steps<S: Specification>(
             steps.push(step);
             continue;
         }
-        let Some((op, ret)) = specification.decode(&object_history.operation(pair, &mut scratch))? else { continue };
+        let Some((op, ret)) = specification.decode(&object_history.operation(pair))? else { continue };
         let ret = ret.as_ref();
         if ret.is_none() && S::Model::is_read(&op, ret) {
             continue;
@@ -122,10 +121,11 @@ mod tests {
     use crate::models::RegisterSpec;
     use crate::{History, Kind};
 
-    fn single_op_history(op_name: &str, argument: Value, kind: Kind, response: Value) -> History {
+    fn single_op_history(op_name: &str, argument: &Value, kind: Kind, response: &Value) -> History {
         let mut history = parse_history(&format!("1 invoke {op_name}\n1 ok {op_name}"));
-        history.events[0].value = argument;
-        (history.events[1].kind, history.events[1].value) = (kind, response);
+        history.set_value(0, argument);
+        history.set_kind(1, kind);
+        history.set_value(1, response);
         history
     }
 
@@ -137,7 +137,7 @@ mod tests {
             let refusal = Value::refused(3.into());
             for response in [Value::Nil, 7.into(), "x".into(), Value::list([7.into()]), refusal] {
                 let argument = if f == "cas" { Value::list([1.into(), 7.into()]) } else { 7.into() };
-                let history = single_op_history(f, argument, kind, response);
+                let history = single_op_history(f, &argument, kind, &response);
                 let operation = history.operations().expect("a pair")[0];
                 for specification in &specifications {
                     let Some(access) = specification.register_step_of(&operation) else { continue };

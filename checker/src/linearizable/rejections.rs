@@ -10,21 +10,14 @@ use super::Linearizable;
 use crate::finding::Finding;
 use crate::models::register::{Register, RegisterOp, RegisterRet};
 use crate::models::{Call, Calls, DecodedOp, Model, RegisterSpec, Specification, Undecodable};
-use crate::{Checker, CompactHistory, Event, History, Kind, Operation, Value, Verdict};
-
-/// Turns the completion of a conditional write into a rejection.
-pub(crate) fn mark(completion: &mut Event) {
-    completion.kind = Kind::Fail;
-    completion.value = Value::Bool(false);
-    completion.error = None;
-}
+use crate::{Checker, Event, History, Kind, Operation, Value, Verdict};
 
 /// Returns whether `event` completes a rejection.
-pub(crate) fn is_rejection(event: &Event) -> bool {
+pub(crate) fn is_rejection(event: Event<'_>) -> bool {
     event.kind == Kind::Fail
-        && event.value == Value::Bool(false)
+        && *event.value == Value::Bool(false)
         && event.error.is_none()
-        && matches!(&*event.f, "cas" | "claim" | "create")
+        && matches!(event.f, "cas" | "claim" | "create")
 }
 
 /// A linearizability checker for registers that also checks rejections.
@@ -36,7 +29,7 @@ pub(crate) struct WithRejections(pub(crate) Linearizable<RegisterSpec>);
 impl WithRejections {
     /// Returns the verdict for `history`, given its `verdict` without the rejections.
     fn check_rejections(&self, history: &History, verdict: Verdict) -> Verdict {
-        if !matches!(verdict, Verdict::Valid { .. }) || !history.events.iter().any(is_rejection) {
+        if !matches!(verdict, Verdict::Valid { .. }) || !history.events().any(is_rejection) {
             return verdict;
         }
         let Linearizable { specification: register, limits, engine } = &self.0;
@@ -44,15 +37,15 @@ impl WithRejections {
             RejectionSpec { register: register.clone(), rejections: BTreeSet::new(), keys: BTreeSet::new() };
         let mut completed_history = history.clone();
         for operation in history.operations().unwrap_or_default() {
-            let Some(position) = operation.completed_at else { continue };
-            let completion = &history.events[position];
+            let Some(position) = operation.completed_at() else { continue };
+            let completion = history.event(position);
             // A failed claim of the value `false` only repeats its argument.
             if is_rejection(completion)
-                && completion.value != operation.invocation.value
+                && completion.value != operation.argument()
                 && register.decode(&operation).is_ok()
             {
                 // A specification never sees failed operations.
-                completed_history.events[position].kind = Kind::Ok;
+                completed_history.set_kind(position, Kind::Ok);
                 specification.rejections.insert(operation.index());
                 specification.keys.insert(register.key(&operation).clone());
             }
@@ -90,14 +83,6 @@ impl Checker for WithRejections {
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         self.check_rejections(history, self.0.check_with_findings(history, findings))
-    }
-
-    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        let is_false = |position: usize| compact.cells.decode(compact.value(position)) == Value::Bool(false);
-        if (0..compact.len()).any(|position| compact.kind(position) == Some(Kind::Fail) && is_false(position)) {
-            return self.check(&compact.to_history());
-        }
-        self.0.check_compact(compact)
     }
 }
 

@@ -5,7 +5,6 @@ use porcupine_rs::Model as _;
 use super::call::{DecodedCalls, new_call};
 use super::split::ObjectHistory;
 use crate::Outcome;
-use crate::history::OperationScratch;
 use crate::models::Model;
 use crate::models::link::LinkKind;
 use crate::specification::decode::{self, Readings};
@@ -33,11 +32,10 @@ impl Model for Link {
 
 /// Returns `None` if the specification lacks one of the operations.
 pub(super) fn decode_calls(kind: LinkKind, object: &ObjectHistory<'_>) -> Option<DecodedCalls<Link>> {
-    let mut scratch = OperationScratch::default();
     let mut calls = Vec::new();
 
     for &pair in object.pairs {
-        let operation = object.operation(pair, &mut scratch);
+        let operation = object.operation(pair);
         if is_quiet(operation.f()) {
             continue;
         }

@@ -2,53 +2,41 @@
 //! bytes.
 
 use super::objects::ObjectIds;
-use super::pair::{Pair, PairedHistory, PairingRules, pair_events};
+use super::pair::{Pair, PairedHistory, PairingRules, collect_pairs};
 use super::value_ids::ValueIds;
-use crate::history::compact::to_u32;
-use crate::history::{Events, OperationScratch};
+use crate::history::to_u32;
 use crate::limits::Budget;
-use crate::{Operation, Value, Verdict};
+use crate::{History, Operation, Value, Verdict};
 
 /// The operations of a history that did not fail, grouped by object.
 pub(crate) struct SplitHistory<'h> {
-    events: &'h dyn Events,
+    history: &'h History,
     pairs: Vec<Pair>,
     value_ids: ValueIds,
-    keys: Vec<Value>,
+    keys: Vec<&'h Value>,
     /// The offset in `pairs` at which each key's operations start, followed by the total length.
     start_offsets: Vec<u32>,
 }
 
 /// The operations on one object, in invocation order.
 pub(crate) struct ObjectHistory<'s> {
-    events: &'s dyn Events,
+    history: &'s History,
     pub(crate) pairs: &'s [Pair],
     /// The global IDs of the values.
     pub(crate) value_ids: &'s ValueIds,
     pub(crate) key: &'s Value,
 }
 
-impl ObjectHistory<'_> {
+impl<'s> ObjectHistory<'s> {
     /// Returns the operations whose invocations have these event indices.
-    pub(crate) fn find_operations<'p>(
-        &'p self,
-        indices: &[u64],
-        scratch_buffers: &'p mut Vec<OperationScratch>,
-    ) -> Vec<Operation<'p>> {
-        scratch_buffers.resize_with(indices.len(), OperationScratch::default);
-        let pairs = indices.iter().filter_map(|index| self.find_pair(*index));
-        pairs.zip(scratch_buffers).map(|(pair, scratch)| self.operation(pair, scratch)).collect()
+    pub(crate) fn find_operations(&self, indices: &[u64]) -> Vec<Operation<'s>> {
+        let find = |index| self.pairs.binary_search_by_key(index, |pair| self.operation(*pair).index()).ok();
+        indices.iter().filter_map(find).map(|position| self.operation(self.pairs[position])).collect()
     }
 
-    /// Returns the pair whose invocation has this event index.
-    fn find_pair(&self, index: u64) -> Option<Pair> {
-        let position = self.pairs.binary_search_by_key(&index, |pair| self.events.index(pair.invoked_at as usize));
-        position.ok().map(|position| self.pairs[position])
-    }
-
-    /// Returns the full operation for `pair`, using `scratch` as scratch space.
-    pub(crate) fn operation<'p>(&'p self, pair: Pair, scratch: &'p mut OperationScratch) -> Operation<'p> {
-        pair.span().operation(self.events, scratch)
+    /// Returns the full operation for `pair`.
+    pub(crate) fn operation(&self, pair: Pair) -> Operation<'s> {
+        Operation::new(self.history, pair.span())
     }
 }
 
@@ -59,20 +47,20 @@ fn memory_bytes(event_count: usize) -> usize {
 }
 
 impl<'h> SplitHistory<'h> {
-    /// Pairs the events and groups them by object. Returns the verdict as an error if the history is malformed or a
+    /// Groups the operations by object. Returns the verdict as an error if the history is malformed or a
     /// limit is exceeded.
     pub(crate) fn new(
-        events: &'h dyn Events,
+        history: &'h History,
         specification: &dyn PairingRules,
         budget: &Budget,
     ) -> Result<SplitHistory<'h>, Verdict> {
-        budget.check_memory(memory_bytes(events.event_count()))?;
-        let PairedHistory { pairs, objects, value_ids, .. } = pair_events(events, specification, budget)?;
+        budget.check_memory(memory_bytes(history.len()))?;
+        let PairedHistory { pairs, objects, value_ids } = collect_pairs(history, specification, budget)?;
         let ObjectIds { mut keys, ids_by_pair, .. } = objects;
         if ids_by_pair.is_empty() {
-            keys.truncate(pairs.len());
+            keys.truncate(pairs.len().min(1));
             let starts = if pairs.is_empty() { vec![0] } else { vec![0, to_u32(pairs.len())] };
-            return Ok(SplitHistory { events, pairs, value_ids, keys, start_offsets: starts });
+            return Ok(SplitHistory { history, pairs, value_ids, keys, start_offsets: starts });
         }
         let mut starts = start_offsets(&ids_by_pair, keys.len());
         let pairs = sort_by_object(&pairs, &ids_by_pair, &starts);
@@ -80,7 +68,7 @@ impl<'h> SplitHistory<'h> {
         let mut ranges = starts.windows(2);
         keys.retain(|_| ranges.next().is_some_and(|range| range[0] < range[1]));
         starts.dedup();
-        Ok(SplitHistory { events, pairs, value_ids, keys, start_offsets: starts })
+        Ok(SplitHistory { history, pairs, value_ids, keys, start_offsets: starts })
     }
 
     /// Returns the number of objects.
@@ -91,7 +79,7 @@ impl<'h> SplitHistory<'h> {
     /// Returns the operations on the object with index `index`. Objects are numbered in order of first appearance.
     pub(crate) fn object_history(&self, index: usize) -> ObjectHistory<'_> {
         let pairs = &self.pairs[self.start_offsets[index] as usize..self.start_offsets[index + 1] as usize];
-        ObjectHistory { events: self.events, pairs, value_ids: &self.value_ids, key: &self.keys[index] }
+        ObjectHistory { history: self.history, pairs, value_ids: &self.value_ids, key: self.keys[index] }
     }
 }
 

@@ -6,7 +6,7 @@
 use super::near_linear::{INITIAL, NONE};
 use crate::Value;
 use crate::hash::HashMap;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 
 /// A placeholder ID for an operation whose register step was not read directly. The operation must be decoded later.
 pub(crate) const UNDECODED: u32 = NONE - 1;

@@ -8,7 +8,7 @@ use hashbrown::hash_table::Entry;
 
 use crate::Cause;
 use crate::hash::hash_of;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::limits::Limits;
 
 /// An interning table that gives each model state an ID.

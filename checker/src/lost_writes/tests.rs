@@ -162,15 +162,15 @@ fn can_reach(state: &Value, goal: &Value, writes: &[Operation<'_>]) -> bool {
         || (0..writes.len()).any(|position| {
             let mut rest = writes.to_vec();
             let write = rest.remove(position);
-            apply(write.f(), &write.invocation.value, state).is_some_and(|next| can_reach(&next, goal, &rest))
+            apply(write.f(), write.argument(), state).is_some_and(|next| can_reach(&next, goal, &rest))
         })
 }
 
 /// Returns the lost writes and the stale reads according to their definitions.
 fn brute_force(operations: &[Operation<'_>]) -> [Vec<u64>; 2] {
-    let result = |operation: &Operation<'_>| operation.completion.unwrap().value.clone();
+    let result = |operation: &Operation<'_>| operation.completion().unwrap().value.clone();
     let written = |write: &Operation<'_>| {
-        let argument = &write.invocation.value;
+        let argument = write.argument();
         argument.as_list().map_or(argument, |pair| &pair[1]).clone()
     };
     let is_ok = |operation: &Operation<'_>| operation.outcome() != Outcome::Info;
@@ -179,7 +179,7 @@ fn brute_force(operations: &[Operation<'_>]) -> [Vec<u64>; 2] {
     let (early_reads, final_reads) = reads.split_at(reads.len() - 2);
 
     let precedes = |write: &Operation<'_>, later: &Operation<'_>| {
-        let ended = |operation: &Operation<'_>| is_ok(operation) && operation.completed_at < Some(later.invoked_at);
+        let ended = |operation: &Operation<'_>| is_ok(operation) && operation.completed_at() < Some(later.invoked_at());
         let value = written(write);
         let is_unique = !value.is_nil() && writes.iter().filter(|other| written(other) == value).count() == 1;
         ended(write) || is_unique && reads.iter().any(|read| ended(read) && result(read) == value)
@@ -191,7 +191,7 @@ fn brute_force(operations: &[Operation<'_>]) -> [Vec<u64>; 2] {
     };
     let is_stale = |read: &&Operation<'_>| {
         let mut sources = writes.clone();
-        sources.retain(|source| written(source) == result(read) && Some(source.invoked_at) < read.completed_at);
+        sources.retain(|source| written(source) == result(read) && Some(source.invoked_at()) < read.completed_at());
         writes.iter().any(|newer| precedes(newer, read) && sources.iter().all(|source| precedes(source, newer)))
     };
 

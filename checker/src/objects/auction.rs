@@ -66,7 +66,9 @@ impl<'h> ItemHistory<'h> {
     /// Finds an announced winner that had not been bid by the time the announcement completed.
     fn find_phantom_winner(&self) -> Option<[(i64, Operation<'h>); 1]> {
         let was_bid = |(winner, announcement): &&(i64, Operation<'_>)| {
-            self.bids.iter().any(|(bid, bid_op)| bid == winner && Some(bid_op.invoked_at) < announcement.completed_at)
+            self.bids
+                .iter()
+                .any(|(bid, bid_op)| bid == winner && Some(bid_op.invoked_at()) < announcement.completed_at())
         };
         self.winners.iter().find(|winner| !was_bid(winner)).map(|winner| [*winner])
     }
@@ -132,7 +134,7 @@ pub fn winners(history: &History) -> Result<Vec<usize>, String> {
 
 fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) -> Finding {
     let describe = |(amount, operation): &(i64, Operation<'_>)| {
-        let node = operation.invocation.node.as_deref().unwrap_or("somebody");
+        let node = operation.invocation().node.unwrap_or("somebody");
         match operation.f() {
             "bid" => format!("#{}: {node} accepted a bid of {amount}", operation.index()),
             _ => format!("#{}: {node} announced the winning bid {amount}", operation.index()),

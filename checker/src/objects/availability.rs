@@ -30,7 +30,7 @@ impl Checker for Availability {
         }
         let format_percent = |ppm: u64| format!("{}.{:02}%", ppm / 10_000, ppm / 100 % 100);
         let first_failure =
-            history.events.iter().find(|event| matches!(event.kind, Kind::Fail | Kind::Info) && event.error.is_some());
+            history.events().find(|event| matches!(event.kind, Kind::Fail | Kind::Info) && event.error.is_some());
         let first_error =
             first_failure.map(|event| format!("The first error was: {}", event.error.as_deref().unwrap_or_default()));
         Verdict::Invalid(vec![Evidence {

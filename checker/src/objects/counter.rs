@@ -14,7 +14,7 @@ use crate::finding::Finding;
 use crate::finding::data::{CounterAnomaly, Updates};
 use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
-use crate::{Checker, Evidence, History, Linearizable, Operation, Outcome, Value, Verdict};
+use crate::{Checker, Event, Evidence, History, Linearizable, Operation, Outcome, Value, Verdict};
 
 /// The maximum number of distinct sums to enumerate for pending amounts. Beyond this limit, only the bounds are
 /// checked.
@@ -96,19 +96,20 @@ impl Counter {
     ) -> (Vec<Finding>, Option<u64>) {
         let mut violations = Vec::new();
         let mut undecided_read = None;
-        let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at, add.amount)).collect());
+        let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at(), add.amount)).collect());
         let acked_updates = adds.iter().filter(|add| add.operation.is_ok());
-        let acked_updates =
-            PrefixSums::new(acked_updates.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
+        let acked_updates = PrefixSums::new(
+            acked_updates.filter_map(|add| Some((add.operation.completed_at()?, add.amount))).collect(),
+        );
         // Reads that follow the same updates have the same possible sums, so cache the last set.
         let mut sums_cache: Option<(UpdateCounts, PossibleSums)> = None;
         for (read, read_value) in reads {
             if violations.len() == MAX_REPORTED_READS {
                 break;
             }
-            let read_end = read.completed_at.expect("only successful reads are checked");
+            let read_end = read.completed_at().expect("only successful reads are checked");
             let (invoked_count, invoked_positive, invoked_negative) = invoked_sums.totals_before(read_end);
-            let (acked_count, acked_positive, acked_negative) = acked_updates.totals_before(read.invoked_at);
+            let (acked_count, acked_positive, acked_negative) = acked_updates.totals_before(read.invoked_at());
             let initial = i128::from(self.initial);
             let own_amount = i128::from(update_amount(read).unwrap_or(0));
             let lower_bound = initial + acked_positive + invoked_negative + own_amount.max(0);
@@ -158,7 +159,7 @@ impl Counter {
     fn possible_sums(&self, adds: &[CounterUpdate<'_>], read: &Operation<'_>) -> PossibleSums {
         let mut certain_sum = i128::from(self.initial);
         let mut uncertain_counts: BTreeMap<i128, i128> = BTreeMap::new();
-        for add in adds.iter().take_while(|add| Some(add.operation.invoked_at) < read.completed_at) {
+        for add in adds.iter().take_while(|add| Some(add.operation.invoked_at()) < read.completed_at()) {
             if add.operation.precedes(read) {
                 certain_sum += add.amount;
             } else {
@@ -195,9 +196,9 @@ impl Counter {
         let is_too_low = anomaly_name == "below-lower-bound";
         // The evidence lists only the updates that contribute to the violated bound.
         let affects_bound = |add: &&CounterUpdate<'_>| {
-            Some(add.operation.invoked_at) < read.completed_at
+            Some(add.operation.invoked_at()) < read.completed_at()
                 && (add.operation.precedes(read)
-                    || add.operation.invoked_at == read.invoked_at
+                    || add.operation.invoked_at() == read.invoked_at()
                     || anomaly_name == "inexact-final-read"
                     || (add.amount < 0) == is_too_low)
         };
@@ -254,13 +255,10 @@ impl Checker for Counter {
         }
 
         // The model has no other operations, and needs the amount of an `add`.
-        let mut history = history.clone();
-        history.events.retain(|event| matches!(&*event.f, "read" | "add" | "inc" | "increment" | "dec" | "decrement"));
-        for event in &mut history.events {
-            if &*event.f == "add" {
-                event.f = "inc".into();
-            }
-        }
+        let is_modeled =
+            |event: &Event<'_>| matches!(event.f, "read" | "add" | "inc" | "increment" | "dec" | "decrement");
+        let mut history: History = history.events().filter(is_modeled).collect();
+        history.rename("add", "inc");
         Linearizable::new(CounterSpec { initial: self.initial }).cross_check(&history, verdict)
     }
 

@@ -281,8 +281,8 @@ mod tests {
     fn has_valid_order(writes: &[TokenOp<'_>], placed_mask: u32, min_token: i64) -> bool {
         let is_remaining = |index: &usize| placed_mask >> index & 1 == 0;
         let can_go_next = |index: &usize| {
-            let invoked_at = Some(writes[*index].operation.invoked_at);
-            (0..writes.len()).filter(is_remaining).all(|other| writes[other].operation.completed_at > invoked_at)
+            let invoked_at = Some(writes[*index].operation.invoked_at());
+            (0..writes.len()).filter(is_remaining).all(|other| writes[other].operation.completed_at() > invoked_at)
         };
         placed_mask.count_ones() as usize == writes.len()
             || (0..writes.len()).filter(is_remaining).filter(can_go_next).any(|index| {

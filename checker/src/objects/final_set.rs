@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
+use crate::history::PairingError;
 use crate::objects::set_full::{ElementOutcome, SetFull};
-use crate::{Checker, CompactHistory, Event, History, Outcome, Value, Verdict};
+use crate::{Checker, History, Operation, Outcome, Value, Verdict};
 
 /// A checker that examines the final read of each key. It accepts the same operations as [`SetFull`].
 #[derive(Clone, Copy, Debug, Default)]
@@ -16,41 +16,34 @@ pub struct FinalSet;
 
 /// Returns the history with only the last successful read of each key. Returns `None` if there is no such read at all,
 /// or if a key with adds has none.
-fn with_final_reads(events: &dyn Events) -> Result<Option<History>, PairingError> {
-    let spans = operation_spans(events)?;
-    let mut final_reads = BTreeMap::<Value, Span>::new();
-    let mut keys_with_adds: BTreeSet<Value> = BTreeSet::new();
-    let mut dropped_events: BTreeSet<u32> = BTreeSet::new();
-    let mut scratch = OperationScratch::default();
-    for span in spans {
-        let operation = span.operation(events, &mut scratch);
+fn with_final_reads(history: &History) -> Result<Option<History>, PairingError> {
+    let mut final_reads = BTreeMap::<&Value, Operation<'_>>::new();
+    let mut keys_with_adds = BTreeSet::new();
+    let mut dropped_events = BTreeSet::new();
+    for operation in history.iter_operations()? {
         let key = operation.key();
         match operation.f() {
             "read" => {
-                dropped_events.extend([span.invoked_at, span.completed_at]);
+                dropped_events.extend(operation.positions());
                 let has_result = matches!(operation.outcome(), Outcome::Ok(response) if !response.is_nil());
-                if has_result
-                    && final_reads.get(key).is_none_or(|final_read| final_read.completed_at <= span.completed_at)
+                if has_result && final_reads.get(key).is_none_or(|read| read.completed_at() <= operation.completed_at())
                 {
-                    final_reads.insert(key.clone(), span);
+                    final_reads.insert(key, operation);
                 }
             }
-            "add" if !keys_with_adds.contains(key) => drop(keys_with_adds.insert(key.clone())),
+            "add" => drop(keys_with_adds.insert(key)),
             _ => {}
         }
     }
     if final_reads.is_empty() || keys_with_adds.iter().any(|key| !final_reads.contains_key(key)) {
         return Ok(None);
     }
-    for final_read in final_reads.into_values() {
-        dropped_events.remove(&final_read.invoked_at);
-        dropped_events.remove(&final_read.completed_at);
+
+    for position in final_reads.values().flat_map(Operation::positions) {
+        dropped_events.remove(&position);
     }
-    let is_kept = |position: &usize| u32::try_from(*position).is_ok_and(|position| !dropped_events.contains(&position));
-    let kept_events = (0..events.event_count())
-        .filter(is_kept)
-        .map(|position| events.event_at(position, &mut Event::placeholder()).clone());
-    Ok(Some(History { events: kept_events.collect() }))
+    let kept_positions = (0..history.len()).filter(|position| !dropped_events.contains(position));
+    Ok(Some(kept_positions.map(|position| history.event(position)).collect()))
 }
 
 impl Checker for FinalSet {
@@ -59,27 +52,19 @@ impl Checker for FinalSet {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        check_events(history)
-    }
-
-    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        check_events(compact)
-    }
-}
-
-fn check_events(events: &dyn Events) -> Verdict {
-    let Some(filtered_history) = try_verdict!(with_final_reads(events)) else {
-        return Verdict::undecided("the set was never read");
-    };
-    let report = try_verdict!(SetFull::default().report(&filtered_history));
-    let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
-    match report.verdict(false) {
-        // The final read is empty, and no element was required to be present.
-        Verdict::Unknown(_) if report.unreadable.is_empty() && report.counts.stable == 0 => {
-            let has_decided_element = report.elements.iter().any(|element| is_decided(element.fate));
-            Verdict::vacuous_if(!has_decided_element, "there was no element for the final read to check")
+        let Some(filtered_history) = try_verdict!(with_final_reads(history)) else {
+            return Verdict::undecided("the set was never read");
+        };
+        let report = try_verdict!(SetFull::default().report(&filtered_history));
+        let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
+        match report.verdict(false) {
+            // The final read is empty, and no element was required to be present.
+            Verdict::Unknown(_) if report.unreadable.is_empty() && report.counts.stable == 0 => {
+                let has_decided_element = report.elements.iter().any(|element| is_decided(element.fate));
+                Verdict::vacuous_if(!has_decided_element, "there was no element for the final read to check")
+            }
+            verdict => verdict,
         }
-        verdict => verdict,
     }
 }
 

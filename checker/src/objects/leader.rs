@@ -60,7 +60,7 @@ fn find_token_inversion<'a, 'h>(acts: &'a [LeaderAction<'h>]) -> Option<[&'a Lea
     crate::sort::by_key(&mut by_number, |act| act.number);
     by_number.windows(2).find_map(|pair| {
         let [before, after] = [pair[0], pair[1]];
-        let may_follow_in_real_time = after.operation.completed_at >= Some(before.operation.invoked_at);
+        let may_follow_in_real_time = after.operation.completed_at() >= Some(before.operation.invoked_at());
         (before.number < after.number && before.token > after.token && may_follow_in_real_time)
             .then_some([before, after])
     })
@@ -190,8 +190,8 @@ mod tests {
     fn has_valid_order(acts: &[LeaderAction<'_>], placed_mask: u32, previous_token_and_number: (i64, i64)) -> bool {
         let is_remaining = |index: &usize| placed_mask >> index & 1 == 0;
         let can_go_next = |index: &usize| {
-            let invoked_at = Some(acts[*index].operation.invoked_at);
-            (0..acts.len()).filter(is_remaining).all(|other| acts[other].operation.completed_at > invoked_at)
+            let invoked_at = Some(acts[*index].operation.invoked_at());
+            (0..acts.len()).filter(is_remaining).all(|other| acts[other].operation.completed_at() > invoked_at)
         };
         let follows_previous = |index: &usize| {
             acts[*index].token >= previous_token_and_number.0 && acts[*index].number > previous_token_and_number.1

@@ -49,11 +49,11 @@ fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]>
     // For each sender, track the most recently invoked send so far. If any message arrived too early, that one did.
     let mut latest_by_sender: BTreeMap<&str, Operation<'_>> = BTreeMap::new();
     arrivals.iter().find_map(|send| {
-        let latest_send = latest_by_sender.entry(send.invocation.node.as_deref()?).or_insert(*send);
+        let latest_send = latest_by_sender.entry(send.invocation().node?).or_insert(*send);
         if send.precedes(latest_send) {
             return Some([*latest_send, *send]);
         }
-        if send.invoked_at > latest_send.invoked_at {
+        if send.invoked_at() > latest_send.invoked_at() {
             *latest_send = *send;
         }
         None
@@ -68,9 +68,9 @@ fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str,
     for (sender_name, message) in entries {
         let send = sends
             .get(&(owner, *message))
-            .filter(|send| send.outcome() != Outcome::Fail && Some(send.invoked_at) < read.completed_at);
+            .filter(|send| send.outcome() != Outcome::Fail && Some(send.invoked_at()) < read.completed_at());
         match send {
-            Some(send) if send.invocation.node.as_deref() == Some(sender_name) => {
+            Some(send) if send.invocation().node == Some(sender_name) => {
                 if seen_messages.insert(*message) {
                     first_arrivals.push(*send);
                 }
@@ -86,7 +86,7 @@ fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str,
         }
     }
     let [later_send, earlier_send] = find_reordering(&first_arrivals)?;
-    let sender = earlier_send.invocation.node.as_deref()?.to_owned();
+    let sender = earlier_send.invocation().node?.to_owned();
     let sends = [earlier_send, later_send].map(|send| (send.index(), send.argument().clone()));
     Some(build_finding(
         "reordered",
@@ -103,8 +103,8 @@ fn build_finding(
     read: &Operation<'_>,
 ) -> Finding {
     let describe = |send: &Operation<'_>| {
-        let node = send.invocation.node.as_deref().unwrap_or("a node");
-        format!("#{}: {node} sent {}", send.index(), send.invocation.value)
+        let node = send.invocation().node.unwrap_or("a node");
+        format!("#{}: {node} sent {}", send.index(), send.argument())
     };
     let order_step = match sends {
         [first, second] => Some(format!(

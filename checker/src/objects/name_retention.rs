@@ -59,7 +59,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
     for operation in operations {
         if let Some(process) = reported_holder(operation) {
             let earliest_confirmation = confirmations.entry(process).or_insert(*operation);
-            if operation.completed_at < earliest_confirmation.completed_at {
+            if operation.completed_at() < earliest_confirmation.completed_at() {
                 *earliest_confirmation = *operation;
             }
         }
@@ -68,7 +68,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
     let to_holder = |claim: &Operation<'h>| {
         let process = claim.argument();
         let stopped_at =
-            stops_by_node.get(claim.node()).into_iter().flatten().find(|stop| **stop > claim.invoked_at).copied();
+            stops_by_node.get(claim.node()).into_iter().flatten().find(|stop| **stop > claim.invoked_at()).copied();
         Holder { process, claim: *claim, confirmed_by: confirmations.get(process).copied(), stopped_at }
     };
     claims.map(to_holder).collect()
@@ -77,11 +77,11 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
 /// Finds a response that reports a different holder, or no holder, while the confirmed holder is definitely alive.
 fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
     holders.iter().find_map(|holder| {
-        let start_position = operations.partition_point(|operation| operation.invoked_at < holder.claim.invoked_at);
-        let is_holder_alive = |later_op: &&Operation<'_>| holder.is_alive_at(Some(later_op.invoked_at));
+        let start_position = operations.partition_point(|operation| operation.invoked_at() < holder.claim.invoked_at());
+        let is_holder_alive = |later_op: &&Operation<'_>| holder.is_alive_at(Some(later_op.invoked_at()));
         let later_op = operations[start_position..].iter().take_while(is_holder_alive).find(|later_op| {
             let is_other_holder = reported_holder(later_op).is_some_and(|reported| reported != holder.process);
-            is_other_holder && holder.was_confirmed_before(later_op) && holder.is_alive_at(later_op.completed_at)
+            is_other_holder && holder.was_confirmed_before(later_op) && holder.is_alive_at(later_op.completed_at())
         })?;
         let anomaly = if reported_holder(later_op) == Some(&Value::Nil) { "lost-name" } else { "taken-name" };
         Some(build_finding(anomaly, holder, later_op, "the holder's node was not stopped in between"))
@@ -94,7 +94,7 @@ fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) ->
     reads.iter().find_map(|read| {
         let process = reported_holder(read)?;
         if process.is_nil() {
-            let all_alive = holders.iter().all(|holder| holder.is_alive_at(read.completed_at));
+            let all_alive = holders.iter().all(|holder| holder.is_alive_at(read.completed_at()));
             let holder = holders.iter().find(|holder| all_alive && holder.was_confirmed_before(read))?;
             return Some(build_finding(
                 "lost-name",
@@ -104,9 +104,9 @@ fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) ->
             ));
         }
         let dead_holder = holders.iter().find(|holder| {
-            let died_before_read = holder.stopped_at.is_some_and(|stopped| stopped < read.invoked_at);
+            let died_before_read = holder.stopped_at.is_some_and(|stopped| stopped < read.invoked_at());
             let held_name =
-                holder.confirmed_by.is_some_and(|confirmation| confirmation.completed_at < holder.stopped_at);
+                holder.confirmed_by.is_some_and(|confirmation| confirmation.completed_at() < holder.stopped_at);
             holder.process == process && died_before_read && held_name
         })?;
         Some(build_finding(
@@ -125,7 +125,7 @@ fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'
     let reported_process = reported_holder(later_op).cloned().unwrap_or_default();
     let result_text =
         if reported_process.is_nil() { "found no holder".to_owned() } else { format!("returned {reported_process}") };
-    let node = holder.claim.invocation.node.as_deref().unwrap_or("a node");
+    let node = holder.claim.invocation().node.unwrap_or("a node");
     let anomaly = if reported_process == *process {
         NameAnomaly::DeadHolder {
             process: reported_process,

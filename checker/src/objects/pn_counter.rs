@@ -24,8 +24,8 @@ pub struct PnCounter {
 /// Returns the position of the last update's completion, or of its invocation if the outcome is unknown.
 fn last_update_position(operations: &[Operation<'_>]) -> Option<usize> {
     let end_position = |operation: &Operation<'_>| match operation.outcome() {
-        Outcome::Info => operation.invoked_at,
-        _ => operation.completed_at.unwrap_or(operation.invoked_at),
+        Outcome::Info => operation.invoked_at(),
+        _ => operation.completed_at().unwrap_or(operation.invoked_at()),
     };
     operations.iter().filter(|operation| update_amount(operation).is_some()).map(end_position).max()
 }
@@ -46,7 +46,7 @@ impl Checker for PnCounter {
         let last_update = last_update_position(&operations);
         let is_before_settling = |operation: &Operation<'_>| match self.settled_from {
             Some(start_index) => operation.index() < start_index,
-            None => Some(operation.invoked_at) < last_update,
+            None => Some(operation.invoked_at()) < last_update,
         };
         let reads = || operations.iter().filter(|operation| operation.f() == "read");
         // An early read may return any value, so it is dropped.
@@ -55,8 +55,8 @@ impl Checker for PnCounter {
         if !reads().any(|read| !is_before_settling(read) && read.is_ok()) {
             return Verdict::vacuous("no read succeeded after the last increment");
         }
-        let kept_events = history.events.iter().enumerate().filter(|(position, _)| !dropped_events.contains(position));
-        let history = History { events: kept_events.map(|(_, event)| event.clone()).collect() };
+        let kept_events = history.events().enumerate().filter(|(position, _)| !dropped_events.contains(position));
+        let history = kept_events.map(|(_, event)| event).collect();
         Counter { initial: self.initial, settled_from: Some(0), may_lag: false }.check_with_findings(&history, findings)
     }
 }

@@ -52,10 +52,11 @@ impl<'h> Member<'h> {
         }
 
         let last_stop = stops_by_node.get(join.node()).and_then(|positions| positions.last().copied());
-        if last_stop > join.completed_at {
-            let node = join.invocation.node.as_deref().unwrap_or("its node").to_owned();
+        if last_stop > join.completed_at() {
+            let node = join.invocation().node.unwrap_or("its node").to_owned();
             MemberStatus::Gone(MemberProblem::Died { join: join.index(), node })
-        } else if last_stop > Some(join.invoked_at) || self.leave.is_some_and(|leave| leave.outcome() == Outcome::Info)
+        } else if last_stop > Some(join.invoked_at())
+            || self.leave.is_some_and(|leave| leave.outcome() == Outcome::Info)
         {
             MemberStatus::Unknown
         } else {
@@ -134,8 +135,8 @@ fn build_finding(
         _ => None,
     };
     let describe = |op: &Operation<'_>| {
-        let node = op.invocation.node.as_deref().unwrap_or("a node");
-        format!("#{}: {} {} at {node}", op.index(), op.f(), op.invocation.value)
+        let node = op.invocation().node.unwrap_or("a node");
+        format!("#{}: {} {} at {node}", op.index(), op.f(), op.argument())
     };
     let operations = related_ops.iter().chain([&read.operation]).map(Operation::index);
     let evidence = Evidence {
@@ -196,8 +197,11 @@ mod tests {
     /// successful leave is treated as having found its member.
     fn check(prefix: &str, members: &str) -> String {
         let mut history = parse_history(&format!("{prefix}\n9@b invoke read g=nil\n9@b ok read g=[{members}]"));
-        let is_ok_leave = |event: &&mut Event| event.f.as_ref() == "leave" && event.kind == Kind::Ok;
-        history.events.iter_mut().filter(is_ok_leave).for_each(|event| event.value = Value::Bool(true));
+        for position in 0..history.len() {
+            if matches!(history.event(position), Event { f: "leave", kind: Kind::Ok, .. }) {
+                history.set_value(position, &Value::Bool(true));
+            }
+        }
         match (Presence { settled_from: 0, deadly: &["crash"] }).check(&history) {
             Verdict::Valid { .. } => "valid".into(),
             Verdict::Unknown(_) => "unknown".into(),

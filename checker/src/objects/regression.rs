@@ -13,7 +13,7 @@ pub(super) fn find_regression<'a, 'h, T>(
     reject_equal: bool,
     observe: impl Fn(&T) -> (Operation<'h>, i64),
 ) -> Option<(&'a T, &'a T)> {
-    let completed_at = |item: &T| observe(item).0.completed_at;
+    let completed_at = |item: &T| observe(item).0.completed_at();
     let number_of = |item: &T| observe(item).1;
 
     let mut by_completion: Vec<&T> = items.iter().collect();
@@ -23,7 +23,7 @@ pub(super) fn find_regression<'a, 'h, T>(
     let mut highest: Option<&T> = None;
     items.iter().find_map(|later| {
         let (operation, number) = observe(later);
-        while let Some(earlier) = completed.next_if(|item| completed_at(item) < Some(operation.invoked_at)) {
+        while let Some(earlier) = completed.next_if(|item| completed_at(item) < Some(operation.invoked_at())) {
             highest = highest.filter(|highest| number_of(highest) >= number_of(earlier)).or(Some(earlier));
         }
         let earlier = highest?;

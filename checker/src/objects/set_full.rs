@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use crate::data::DataType;
 use crate::finding::Finding;
 use crate::finding::data::{SetAnomaly, SetProblem};
-use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
-use crate::{Checker, CompactHistory, Event, Evidence, History, Value, Verdict, sort};
+use crate::history::{PairingError, Span};
+use crate::{Checker, Evidence, History, Operation, Value, Verdict, sort};
 
 use element_stats::{ABSENT_INDEX, ElementStats, SetState};
 
@@ -122,15 +122,10 @@ pub struct Report {
 impl SetFull {
     /// Returns the outcome of every element. Fails if the history's events cannot be paired.
     pub fn report(&self, history: &History) -> Result<Report, PairingError> {
-        self.report_from_events(history)
-    }
-
-    fn report_from_events(&self, events: &dyn Events) -> Result<Report, PairingError> {
         let mut report = Report::default();
-        let spans = operation_spans(events)?;
-        let (mut sets, mut scratch) = (collect_adds(events, &spans), OperationScratch::default());
-        for span in spans {
-            let operation = span.operation(events, &mut scratch);
+        let operations = history.iter_operations()?;
+        let mut sets = collect_adds(operations.clone());
+        for operation in operations {
             let Some(response) = operation.response() else { continue };
             let refusal = response.as_refused();
             let returned_elements = match (operation.f(), refusal.unwrap_or(response)) {
@@ -143,11 +138,11 @@ impl SetFull {
                 }
                 _ => continue,
             };
-            set_for_key(&mut sets, operation.key()).record_read(span, returned_elements);
+            sets.entry(operation.key()).or_default().record_read(operation.span(), returned_elements);
         }
         for (key, elements) in &sets {
             for (element, stats) in elements.sorted_elements() {
-                let element = self.summarize_element((key, element), stats, &elements.reads, events);
+                let element = self.summarize_element((key, element), stats, &elements.reads, history);
                 report.counts.count_element(&element, stats);
                 report.elements.push(element);
             }
@@ -161,10 +156,10 @@ impl SetFull {
         (key, element): (&Value, &Value),
         stats: &ElementStats,
         reads: &[Span],
-        events: &dyn Events,
+        history: &History,
     ) -> Element {
-        let index_at = |position: u32| (position != ABSENT_INDEX).then(|| events.index(position as usize));
-        let time_at = |position: u32| events.event_at(position as usize, &mut Event::placeholder()).time;
+        let index_at = |position: u32| (position != ABSENT_INDEX).then(|| history.event(position as usize).index);
+        let time_at = |position: u32| history.event(position as usize).time;
         let read_index = |rank: u32| index_at(reads.get(rank as usize)?.invoked_at);
         let mut summary = Element {
             key: key.to_key_string(),
@@ -217,24 +212,13 @@ impl SetFull {
 }
 
 /// Returns one set per key, with all adds recorded.
-fn collect_adds(events: &dyn Events, spans: &[Span]) -> BTreeMap<Value, SetState> {
-    let (mut sets, mut event_buffer, mut scratch) =
-        (BTreeMap::new(), Event::placeholder(), OperationScratch::default());
-    for span in spans {
-        if *events.event_at(span.invoked_at as usize, &mut event_buffer).f == *"add" {
-            let add = span.operation(events, &mut scratch);
-            let stats = set_for_key(&mut sets, add.key()).stats_mut(add.argument());
-            stats.record_add(*span, add.accepted_response().is_some(), add.had_no_effect());
-        }
+fn collect_adds<'h>(operations: impl Iterator<Item = Operation<'h>>) -> BTreeMap<&'h Value, SetState> {
+    let mut sets = BTreeMap::<&Value, SetState>::new();
+    for add in operations.filter(|operation| operation.f() == "add") {
+        let stats = sets.entry(add.key()).or_default().stats_mut(add.argument());
+        stats.record_add(add.span(), add.accepted_response().is_some(), add.had_no_effect());
     }
     sets
-}
-
-fn set_for_key<'s>(sets: &'s mut BTreeMap<Value, SetState>, key: &Value) -> &'s mut SetState {
-    if !sets.contains_key(key) {
-        sets.insert(key.clone(), SetState::default());
-    }
-    sets.get_mut(key).expect("just inserted")
 }
 
 impl Counts {
@@ -354,10 +338,6 @@ impl Checker for SetFull {
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         try_verdict!(self.report(history)).verdict_with_findings(*self, findings)
-    }
-
-    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        try_verdict!(self.report_from_events(compact)).verdict_with_findings(*self, &mut Vec::new())
     }
 }
 

@@ -49,13 +49,13 @@ struct HoldInterval<'a, 'h> {
 
 impl<'a, 'h> HoldInterval<'a, 'h> {
     fn new(holder: &'h Value, observations: &'a [Operation<'h>]) -> Option<HoldInterval<'a, 'h>> {
-        let first = observations.iter().min_by_key(|observation| observation.completed_at)?;
+        let first = observations.iter().min_by_key(|observation| observation.completed_at())?;
         Some(HoldInterval { holder, first_completed: first, last_invoked: observations.last()? })
     }
 
     /// Returns whether this process definitely acquired the name before `other` released it.
     fn began_before(&self, other: &HoldInterval<'_, '_>) -> bool {
-        self.first_completed.completed_at < Some(other.last_invoked.invoked_at)
+        self.first_completed.completed_at() < Some(other.last_invoked.invoked_at())
     }
 }
 
@@ -64,12 +64,12 @@ impl<'a, 'h> HoldInterval<'a, 'h> {
 fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Option<[HoldInterval<'a, 'h>; 2]> {
     let mut intervals: Vec<HoldInterval<'_, '_>> =
         observations.iter().filter_map(|(holder, observations)| HoldInterval::new(holder, observations)).collect();
-    crate::sort::by_key(&mut intervals, |interval| interval.first_completed.completed_at);
+    crate::sort::by_key(&mut intervals, |interval| interval.first_completed.completed_at());
     // For each prefix of the holders, record the holder that was observed last.
     let mut latest_by_prefix: Vec<HoldInterval<'_, '_>> = Vec::with_capacity(intervals.len());
     for interval in &intervals {
         let is_later = |latest_interval: &&HoldInterval<'_, '_>| {
-            latest_interval.last_invoked.invoked_at >= interval.last_invoked.invoked_at
+            latest_interval.last_invoked.invoked_at() >= interval.last_invoked.invoked_at()
         };
         latest_by_prefix.push(*latest_by_prefix.last().filter(is_later).unwrap_or(interval));
     }
@@ -82,8 +82,8 @@ fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Optio
 
 fn two_holders_finding(name: &Value, holders: [HoldInterval<'_, '_>; 2]) -> Finding {
     let describe = |observation: &&Operation<'_>| {
-        let node = observation.invocation.node.as_deref().unwrap_or("a node");
-        let process = observation.completion.map_or(&Value::Nil, |event| &event.value);
+        let node = observation.invocation().node.unwrap_or("a node");
+        let process = observation.completion().map_or(&Value::Nil, |event| event.value);
         format!("#{}: {} at {node} returned {process}", observation.index(), observation.f())
     };
     let to_tenure = |interval: HoldInterval<'_, '_>| HoldingPeriod {
@@ -112,12 +112,12 @@ fn find_dead_holder(
 ) -> Option<Finding> {
     observations.iter().find_map(|(process, observations)| {
         let node = *home_nodes.get(&(name, *process))?;
-        let first_observation = observations.iter().min_by_key(|observation| observation.completed_at)?;
+        let first_observation = observations.iter().min_by_key(|observation| observation.completed_at())?;
         let stop_position = *stops_by_node
             .get(node)?
             .iter()
-            .find(|stop_position| Some(**stop_position) > first_observation.completed_at)?;
-        let read = observations.iter().find(|observation| observation.invoked_at > stop_position)?;
+            .find(|stop_position| Some(**stop_position) > first_observation.completed_at())?;
+        let read = observations.iter().find(|observation| observation.invoked_at() > stop_position)?;
         let (observed_by, read) = (first_observation.index(), read.index());
         let evidence = Evidence {
             steps: vec![
@@ -144,9 +144,8 @@ impl Checker for SingleHolder {
         let observations_by_name = collect_observations(&operations);
         let mut violations = Vec::new();
         let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
-        let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation);
-        let home_nodes =
-            claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect_map();
+        let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation());
+        let home_nodes = claims.filter_map(|claim| Some(((claim.key, claim.value), claim.node?))).collect_map();
         for (name, observations) in &observations_by_name {
             violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));
             violations.extend(find_dead_holder(&home_nodes, &stops_by_node, name, observations));

@@ -17,7 +17,7 @@ impl Checker for Unique {
         let operations = try_verdict!(history.operations());
         let mut requests_by_id: BTreeMap<(&Value, &Value), Vec<u64>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| operation.f() == "generate") {
-            let Some(completion) = operation.completion.filter(|event| event.kind == Kind::Ok) else { continue };
+            let Some(completion) = operation.completion().filter(|event| event.kind == Kind::Ok) else { continue };
             requests_by_id.entry((&completion.key, &completion.value)).or_default().push(operation.index());
         }
         let duplicates =

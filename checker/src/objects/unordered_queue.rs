@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Actor, Checker, Evidence, History, Kind, Value, Verdict};
+use crate::{Checker, Event, Evidence, History, Kind, Value, Verdict};
 
 /// A checker for unordered queues. `enqueue` takes a value, and `dequeue` returns a value.
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,33 +19,26 @@ impl Checker for UnorderedQueue {
 
     fn check(&self, history: &History) -> Verdict {
         let mut queued_counts: BTreeMap<(&Value, &Value), i64> = BTreeMap::new();
-        // The value and index of each process's in-flight invocation.
-        let mut in_flight: BTreeMap<&Actor, (&Value, u64)> = BTreeMap::new();
         let mut any_dequeued = false;
-        for event in history.client_events() {
-            let invocation = if event.kind == Kind::Invoke {
-                in_flight.insert(&event.process, (&event.value, event.index));
-                None
-            } else {
-                in_flight.remove(&event.process)
-            };
-            match (&*event.f, event.kind, invocation) {
+        for (position, event) in history.events().enumerate().filter(|(_, event)| event.is_client()) {
+            let operation = history.operation_at(position);
+            match (event.f, event.kind, operation) {
                 // An acknowledgment without an invocation also counts as an enqueue.
                 ("enqueue", Kind::Invoke, _) | ("enqueue", Kind::Ok, None) => {
-                    *queued_counts.entry((&event.key, &event.value)).or_default() += 1;
+                    *queued_counts.entry((event.key, event.value)).or_default() += 1;
                 }
-                ("enqueue", Kind::Fail, Some((value, _))) => {
-                    *queued_counts.entry((&event.key, value)).or_default() -= 1;
+                ("enqueue", Kind::Fail, Some(enqueue)) => {
+                    *queued_counts.entry((event.key, enqueue.argument())).or_default() -= 1;
                 }
                 // A dequeue that returns nil found the queue empty.
                 ("dequeue", Kind::Ok, _) if !event.value.is_nil() => {
                     any_dequeued = true;
-                    let remaining_count = queued_counts.entry((&event.key, &event.value)).or_default();
+                    let remaining_count = queued_counts.entry((event.key, event.value)).or_default();
                     *remaining_count -= 1;
                     if *remaining_count < 0 {
                         return Verdict::Invalid(vec![build_evidence(
                             event,
-                            invocation.map_or(event.index, |(_, index)| index),
+                            operation.map_or(event.index, |dequeue| dequeue.index()),
                         )]);
                     }
                 }
@@ -56,7 +49,7 @@ impl Checker for UnorderedQueue {
     }
 }
 
-fn build_evidence(event: &crate::Event, index: u64) -> Evidence {
+fn build_evidence(event: Event<'_>, index: u64) -> Evidence {
     Evidence {
         summary: format!(
             "#{index} dequeued {}, but there is no matching enqueue that started before the dequeue completed",

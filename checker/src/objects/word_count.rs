@@ -49,7 +49,7 @@ fn check_read(
     let read_index = read.index();
     // The job did not exist if its submission failed or was invoked after the read completed.
     let submit =
-        submit.filter(|submit| submit.outcome() != Outcome::Fail && Some(submit.invoked_at) < read.completed_at);
+        submit.filter(|submit| submit.outcome() != Outcome::Fail && Some(submit.invoked_at()) < read.completed_at());
     match (submit, reported_counts) {
         (None, None) => None,
         (None, Some(_)) => Some(("phantom", WordCountAnomaly::Phantom { read: read_index })),
@@ -103,7 +103,8 @@ impl Checker for WordCount {
             if let Some((anomaly_name, anomaly)) = check_read(submit, earlier_read, read, counts) {
                 violations.push(build_finding(anomaly_name, anomaly, submit, earlier_read, read));
             }
-            if counts.is_some() && earlier_read.is_none_or(|earlier_read| read.completed_at < earlier_read.completed_at)
+            if counts.is_some()
+                && earlier_read.is_none_or(|earlier_read| read.completed_at() < earlier_read.completed_at())
             {
                 first_reads.insert(key, read);
             }
@@ -136,8 +137,11 @@ mod tests {
     /// Returns the verdict for a handwritten history in which job `x` has the text `a b a`.
     fn check(lines: &str) -> String {
         let mut history = parse_history(lines);
-        let is_submit = |event: &&mut Event| event.f.as_ref() == "submit" && event.kind == Kind::Invoke;
-        history.events.iter_mut().filter(is_submit).for_each(|event| event.value = "a b a".into());
+        for position in 0..history.len() {
+            if matches!(history.event(position), Event { f: "submit", kind: Kind::Invoke, .. }) {
+                history.set_value(position, &"a b a".into());
+            }
+        }
         match WordCount.check(&history) {
             Verdict::Valid { vacuous: None } => "valid".into(),
             Verdict::Valid { .. } => "vacuous".into(),

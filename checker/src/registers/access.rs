@@ -36,7 +36,7 @@ pub(crate) const ALLOCATION_BYTES: usize = 24;
 
 /// Returns the bytes needed for a history's accesses and for the operations that they are decoded from.
 pub(crate) fn memory_bytes(history: &History) -> usize {
-    history.events.len() / 2 * (size_of::<Operation<'_>>() + 2 * size_of::<Access<'_>>())
+    history.len() / 2 * (size_of::<Operation<'_>>() + 2 * size_of::<Access<'_>>())
 }
 
 /// Returns the accesses of a history in invocation order. Failed operations and reads without a result are omitted.
@@ -65,8 +65,8 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
                 process,
                 incarnation,
                 key: operation.key(),
-                node: operation.invocation.node.as_deref(),
-                completion_index: operation.completion.map(|event| event.index),
+                node: operation.invocation().node,
+                completion_index: operation.completion().map(|event| event.index),
                 op,
                 ret,
                 found_empty: false,

@@ -99,8 +99,8 @@ impl Eventual {
             return false;
         }
 
-        let events = history.events.iter().filter(|event| event.key == *accesses[0].key).cloned().collect();
-        Linearizable::new(RegisterSpec::new(self.initial.clone())).check(&History { events }) == Verdict::VALID
+        let key_history = history.events().filter(|event| event.key == accesses[0].key).collect();
+        Linearizable::new(RegisterSpec::new(self.initial.clone())).check(&key_history) == Verdict::VALID
     }
 
     /// Finds responses that no order of updates can explain, regardless of the quiet period. A replica may be stale,

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::access::{self, Access, decode_accesses, drop_unobserved_writes, find_source_writes};
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::limits::Budget;
 use crate::txn::cycles::{find_shortest_cycle, format_cycle};
 use crate::txn::graph::{Graph, GraphBuilder, PROCESS, WR, WW};

@@ -6,7 +6,6 @@
 //! baseline for the nodes that it names.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use crate::collect_map::CollectMap;
 use crate::finding::Finding;
@@ -38,7 +37,7 @@ fn stop_positions(history: &History, forgetful: &[&str], node: &str) -> Vec<usiz
             && forgetful.contains(&event.f.as_ref())
             && event.node.as_deref().map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
     };
-    history.events.iter().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
+    history.events().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
 }
 
 /// Returns the positions of the stopping faults for every node that received one of the operations in `operations`.
@@ -47,20 +46,19 @@ pub(crate) fn stop_positions_by_node<'h>(
     forgetful: &[&str],
     operations: &[Operation<'h>],
 ) -> BTreeMap<&'h str, Vec<usize>> {
-    let nodes: BTreeSet<&str> =
-        operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
+    let nodes: BTreeSet<&str> = operations.iter().filter_map(|operation| operation.invocation().node).collect();
     nodes.into_iter().map(|node| (node, stop_positions(history, forgetful, node))).collect_map()
 }
 
 /// Returns the successful reads, grouped by node and key and sorted by completion.
-fn group_reads<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h Arc<str>, &'h Value), Vec<CompletedRead>> {
+fn group_reads<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h str, &'h Value), Vec<CompletedRead>> {
     let mut groups: BTreeMap<_, Vec<CompletedRead>> = BTreeMap::new();
     for read in operations.iter().filter(|operation| operation.f() == "read") {
         if let (Outcome::Ok(Value::Int(value)), Some(node), Some(completed_at)) =
-            (read.outcome(), &read.invocation.node, read.completed_at)
+            (read.outcome(), read.invocation().node, read.completed_at())
         {
             let completed_read =
-                CompletedRead { invoked_at: read.invoked_at, completed_at, index: read.index(), value: *value };
+                CompletedRead { invoked_at: read.invoked_at(), completed_at, index: read.index(), value: *value };
             groups.entry((node, read.key())).or_default().push(completed_read);
         }
     }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::limits::{Budget, Limits};
 use crate::linearizable::Linearizable;
 use crate::models::RegisterSpec;

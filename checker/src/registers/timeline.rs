@@ -58,7 +58,7 @@ impl Checker for Timeline {
         let operations = try_verdict!(history.operations());
         let completion_positions = operations
             .iter()
-            .filter_map(|operation| Some((operation.completion?.index, operation.completed_at?)))
+            .filter_map(|operation| Some((operation.completion()?.index, operation.completed_at()?)))
             .collect_map();
         let (mut observations, thin_air_reads) = self.early_observations(&accesses, &completion_positions);
         let checked_operations: Vec<&Operation<'_>> = operations
@@ -185,19 +185,18 @@ fn check_combinations(operations: &[&Operation<'_>], observations: &[EarlyObserv
 /// Checks `operations` for linearizability, after making each write in `early_completions` complete at the point where
 /// its early read completed.
 fn check_linearizable(operations: &[&Operation<'_>], early_completions: &EarlyCompletions<'_, '_>) -> Verdict {
-    let mut events: BTreeMap<usize, Event> = BTreeMap::new();
+    let mut events: BTreeMap<usize, Event<'_>> = BTreeMap::new();
     for operation in operations {
-        events.insert(operation.invoked_at, operation.invocation.clone());
+        events.insert(operation.invoked_at(), operation.invocation());
         if let Some(observation) = early_completions.get(&operation.index()) {
             // The early read is not in `operations`, so the position of its completion is free for the write to use.
-            let early_completion =
-                Event { kind: Kind::Ok, ..operation.completion.unwrap_or(operation.invocation).clone() };
+            let early_completion = Event { kind: Kind::Ok, ..operation.completion().unwrap_or(operation.invocation()) };
             events.insert(observation.completed_at, early_completion);
-        } else if let (Some(completion), Some(position)) = (operation.completion, operation.completed_at) {
-            events.insert(position, completion.clone());
+        } else if let (Some(completion), Some(position)) = (operation.completion(), operation.completed_at()) {
+            events.insert(position, completion);
         }
     }
-    let mut verdict = cas_register().check(&History { events: events.into_values().collect() });
+    let mut verdict = cas_register().check(&events.into_values().collect());
     if let Verdict::Invalid(violations) = &mut verdict {
         for evidence in violations {
             add_early_reads(evidence, early_completions);

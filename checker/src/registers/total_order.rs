@@ -185,16 +185,11 @@ mod tests {
 
     fn push_operation(history: &mut History, client: usize, f: &str, key: &str, value: &Value) {
         for kind in [Kind::Invoke, Kind::Ok] {
-            history.events.push(Event {
-                index: history.events.len() as u64,
-                time: std::time::Duration::ZERO,
-                process: Actor::Process(client as u64),
-                node: None,
-                kind,
-                f: f.into(),
-                key: Value::text(key),
-                value: if kind == Kind::Invoke && f == "read" { Value::Nil } else { value.clone() },
-                error: None,
+            history.push(Event {
+                index: history.len() as u64,
+                key: &Value::text(key),
+                value: if kind == Kind::Invoke && f == "read" { &Value::Nil } else { value },
+                ..Event::new(Actor::Process(client as u64), kind, f)
             });
         }
     }

@@ -81,7 +81,7 @@ pub(crate) fn register_operation(operation: &Operation<'_>) -> Option<Readings> 
 pub(super) fn ping_operation(operation: &Operation<'_>) -> Option<Vec<Exchange>> {
     let response = operation.response()?;
     let number = |value: &Value| value.as_int().map(i128::from);
-    let invocation = operation.invocation;
+    let invocation = operation.invocation();
 
     let exchange = match (request_name(operation.f()), response) {
         ("ping", _) => Exchange::Ping { node: invocation.node.as_deref()?.to_owned(), count: number(response)? },

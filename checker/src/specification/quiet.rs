@@ -107,7 +107,7 @@ fn replay<M: Model>(
 }
 
 fn check_links(history: &History, operations: &[Operation<'_>]) -> Vec<Finding> {
-    let had_skew = history.events.iter().any(|event| &*event.f == "skew");
+    let had_skew = history.events().any(|event| event.f == "skew");
     let by_key = operations.iter().map(|operation| (operation.key(), *operation)).collect_groups();
 
     let check = |link: &Vec<_>| replay::<Shortener>(settled_links(link, had_skew), link, decode::link_operation);
@@ -142,7 +142,7 @@ fn settled_pings(operations: &[Operation<'_>]) -> Option<Counts> {
     let mut open_nodes = BTreeSet::new();
 
     for operation in operations.iter().take_while(|operation| operation.f() != "quiet-ping") {
-        let node = operation.invocation.node.as_deref()?;
+        let node = operation.invocation().node?;
         let count = pings.entry(node.to_owned()).or_default();
 
         match (operation.f(), operation.outcome(), decode::ping_operation(operation).as_deref()) {

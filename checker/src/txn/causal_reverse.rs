@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{Actor, Checker, Event, Evidence, History, Kind, Value, Verdict};
+use crate::{Checker, Event, Evidence, History, Kind, Value, Verdict};
 
 /// Checks for causal reversal. Each `write` adds a unique value, and `read` returns all values that have been written.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,20 +28,16 @@ type Read<'h> = (u64, &'h Value);
 
 fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
     let (mut writes, mut reads) = (Writes::default(), Vec::new());
-    let (mut pending_reads, mut pending_writes) = (BTreeMap::<&Actor, u64>::new(), BTreeMap::<&Actor, &Value>::new());
-    for event in history.client_events() {
-        let Event { index, process, value, .. } = event;
-        match (&*event.f, event.kind) {
-            ("write", Kind::Invoke) => {
-                pending_writes.insert(process, value);
-                writes.invocations.insert(value, (*index, writes.acked_values.len()));
-            }
+    for (position, event) in history.events().enumerate().filter(|(_, event)| event.is_client()) {
+        let Event { index, value, .. } = event;
+        let operation = history.operation_at(position).filter(|operation| operation.f() == event.f);
+        match (event.f, event.kind) {
+            ("write", Kind::Invoke) => drop(writes.invocations.insert(value, (index, writes.acked_values.len()))),
             // A completion may omit the written value. In that case, use the value from the invocation.
             ("write", Kind::Ok) => {
-                writes.acked_values.push(pending_writes.remove(process).filter(|_| value.is_nil()).unwrap_or(value));
+                writes.acked_values.push(operation.filter(|_| value.is_nil()).map_or(value, |write| write.argument()));
             }
-            ("read", Kind::Invoke) => drop(pending_reads.insert(process, *index)),
-            ("read", Kind::Ok) => reads.push((pending_reads.remove(process).unwrap_or(*index), value)),
+            ("read", Kind::Ok) => reads.push((operation.map_or(index, |read| read.index()), value)),
             _ => {}
         }
     }

@@ -13,7 +13,7 @@ use super::graph::{Graph, RW, SCOPES, WR, WW};
 use super::model::{Model, Scope};
 use super::observations::Observations;
 use crate::collect_map::CollectMap;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::{Cause, Evidence, Verdict, sort};
 
 /// The maximum number of transactions in a component. Larger components are left to the cycle search.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::{History, Operation, Outcome, Value};
 
 /// The outcome of a transaction.
@@ -69,11 +69,11 @@ impl<'h> Txns<'h> {
     /// Decodes `history`. `write_name` is the name of the micro-operation that writes. Returns an error that identifies
     /// the operation if one is not a transaction of reads and writes.
     pub(crate) fn decode(history: &'h History, write_name: &'static str) -> Result<Txns<'h>, String> {
-        let operations = history.operations().map_err(|error| error.to_string())?;
+        let operations = history.iter_operations().map_err(|error| error.to_string())?;
         let mut txns = Txns { write_name, ..Txns::default() };
         let mut key_ids = BTreeMap::new();
-        for operation in &operations {
-            txns.push_operation(operation, write_name, &mut key_ids)?;
+        for operation in operations {
+            txns.push_operation(&operation, write_name, &mut key_ids)?;
         }
         Ok(txns)
     }
@@ -116,30 +116,11 @@ impl<'h> Txns<'h> {
             index,
             process: operation.process(),
             outcome,
-            invoked_at: operation.invoked_at,
-            completed_at: if outcome == TxnOutcome::Committed { operation.completed_at } else { None },
+            invoked_at: operation.invoked_at(),
+            completed_at: if outcome == TxnOutcome::Committed { operation.completed_at() } else { None },
             mop_range: start..self.mops.len(),
         });
         Ok(())
-    }
-
-    /// Creates an empty set of transactions over `keys`.
-    pub(super) fn with_keys(keys: Vec<&'h Value>) -> Txns<'h> {
-        Txns { keys, write_name: "w", ..Txns::default() }
-    }
-
-    /// Adds a committed transaction, numbered as if it were the next operation of a sequential history.
-    pub(super) fn push_committed(&mut self, process: u64, mops: impl Iterator<Item = Mop<'h>>) {
-        let (start, position) = (self.mops.len(), 2 * self.by_id.len());
-        self.mops.extend(mops);
-        self.by_id.push(Txn {
-            index: position as u64,
-            process,
-            outcome: TxnOutcome::Committed,
-            invoked_at: position,
-            completed_at: Some(position + 1),
-            mop_range: start..self.mops.len(),
-        });
     }
 
     /// Returns a copy without the micro-operations on `keys`.

@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 
 use super::model::Scope;
 use crate::collect_map::CollectMap;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::sort;
 
 /// A write-write dependency: the target overwrote the source's write.

@@ -57,8 +57,8 @@ impl Comparison {
             let verdict = &verdicts[level];
             let is_decided = !matches!(verdict, Verdict::Unknown(_));
             let describe_history = || {
-                let describe_event = |event: &Event| format!("{:?} {:?} {}", event.process, event.kind, event.value);
-                history.events.iter().map(describe_event).collect::<Vec<_>>().join("\n")
+                let describe_event = |event: Event<'_>| format!("{:?} {:?} {}", event.process, event.kind, event.value);
+                history.events().map(describe_event).collect::<Vec<_>>().join("\n")
             };
             assert!(
                 is_decided && verdict.is_invalid() != is_satisfied,

@@ -44,10 +44,10 @@ impl Checker for LongFork {
         let operations = history.operations().unwrap_or_default();
         let invocation_indices: BTreeMap<u64, u64> = operations
             .iter()
-            .filter_map(|operation| Some((operation.completion?.index, operation.index())))
+            .filter_map(|operation| Some((operation.completion()?.index, operation.index())))
             .collect_map();
         let completed_reads =
-            history.events.iter().filter(|event| event.kind == Kind::Ok && matches!(&*event.f, "read" | "txn"));
+            history.events().filter(|event| event.kind == Kind::Ok && matches!(event.f, "read" | "txn"));
         for event in completed_reads {
             let Some(snapshot) = parse_snapshot(&event.value) else { continue };
             let keys: Vec<&Value> = snapshot.keys().copied().collect();

@@ -13,13 +13,9 @@ mod analysis;
 mod anomalies_tests;
 mod append;
 mod append_cases;
-#[doc(hidden)]
-pub mod appends;
 mod axioms;
 pub mod bank;
 pub mod causal_reverse;
-#[doc(hidden)]
-pub mod compact_sessions;
 mod components;
 pub(crate) mod cycles;
 mod decode;

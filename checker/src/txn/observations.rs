@@ -8,7 +8,7 @@ use super::decode::{TxnOutcome, Txns};
 use super::definitions::Read;
 use super::graph::{GraphBuilder, RW, WR, WW};
 use super::register::Writes;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::{Evidence, Value, sort};
 
 /// The writer that each read observed, and the known part of each key's version order.

@@ -6,8 +6,6 @@
 //! damage to one step or one result. `NETSPLIT_RANDOM_HISTORIES` controls the number of histories.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::time::Duration;
 
 use super::*;
 use crate::history::random::{self, SplitMix};
@@ -163,21 +161,16 @@ fn build_history(txns: &[Txn], data_type: DataType) -> History {
         endpoints.extend([(txn.invoked_at, txn, Kind::Invoke), (txn.completed_at, txn, Kind::Ok)]);
     }
     endpoints.sort_by_key(|(position, ..)| *position);
-    let to_event = |(index, (_, txn, kind)): (u64, (usize, &Txn, Kind))| Event {
-        index,
-        time: Duration::ZERO,
-        process: Actor::Process(txn.process),
-        node: None,
-        kind,
-        f: Arc::from("txn"),
-        key: Value::Nil,
-        value: Value::list(txn.mops.iter().map(|mop| {
+
+    let mut history = History::default();
+    for (index, (_, txn, kind)) in (0..).zip(endpoints) {
+        let value = &Value::list(txn.mops.iter().map(|mop| {
             let (Mop::Read(key, _) | Mop::Write(key, _)) = mop;
             data_type.encode_mop(*key, mop, kind == Kind::Ok)
-        })),
-        error: None,
-    };
-    History { events: (0..).zip(endpoints).map(to_event).collect() }
+        }));
+        history.push(Event { index, value, ..Event::new(Actor::Process(txn.process), kind, "txn") });
+    }
+    history
 }
 
 /// The ordering that a serialization must respect, in addition to explaining the reads.
@@ -469,20 +462,6 @@ fn damaged_registers_match_brute_force() {
             has_duplicate_write(&txns) || verdict.is_invalid() != is_satisfied,
             "seed {seed}, sessions: {verdict:?}\n{txns:?}"
         );
-    }
-}
-
-#[test]
-fn the_fast_path_passes_no_damaged_list_that_brute_force_rejects() {
-    use crate::formats::{self, DecompressionLimits, Format, Limits};
-
-    for (seed, txns) in damaged_histories(DataType::Lists) {
-        let mut text = Vec::new();
-        formats::write(Format::Edn, &build_history(&txns, DataType::Lists), &mut text).unwrap();
-        let appends = formats::read_plain_appends(&text[..], None, Limits::default(), DecompressionLimits::default());
-        let Some(keys) = appends.and_then(appends::CompactAppendHistory::anomalous_keys) else { continue };
-        let is_satisfied = is_serializable(&txns, DataType::Lists, OrderConstraint::RealTime, &State::default(), 0);
-        assert_eq!(keys.is_empty(), is_satisfied, "seed {seed}: {txns:?}");
     }
 }
 

@@ -86,15 +86,15 @@ fn parse_steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Optio
 /// and an error if the versions that a read observed cannot be determined.
 pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistories, String>> {
     let uses_predicates =
-        |event: &Event| &*event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
-    history.events.iter().any(|event| event.is_client() && uses_predicates(event)).then(|| {
+        |event: &Event| event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
+    history.events().any(|event| event.is_client() && uses_predicates(&event)).then(|| {
         let operations = history.operations().map_err(|error| error.to_string())?;
         let (versions_by_key, is_initialized) = (collect_versions(&operations), begins_with_init(&operations));
         let convert = |with_predicates: bool| {
             let mut item_history = history.clone();
             for (operation_number, operation) in operations.iter().enumerate() {
                 for position in operation.positions() {
-                    let event = &mut item_history.events[position];
+                    let event = history.event(position);
                     let has_results = event.kind == Kind::Ok;
                     let converter = TxnConverter {
                         versions_by_key: &versions_by_key,
@@ -104,12 +104,13 @@ pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistorie
                         is_initialized,
                         with_predicates,
                     };
-                    event.value = if &*event.f == "init" {
+                    let value = if event.f == "init" {
                         initial_writes(&event.value)
                     } else {
                         converter.convert(&event.value)?
                     };
-                    event.f = "txn".into();
+                    item_history.set_value(position, &value);
+                    item_history.set_f(position, "txn");
                 }
             }
             Ok::<History, String>(item_history)
@@ -164,7 +165,8 @@ fn begins_with_init(operations: &[Operation<'_>]) -> bool {
     let has_reads =
         |operation: &Operation<'_>| parse_steps(operation.argument()).any(|(f, ..)| matches!(f, "r" | "rp"));
     operations.split_first().is_some_and(|(first, others)| {
-        let precedes_others = first.completed_at.is_some_and(|end| others.iter().all(|other| end < other.invoked_at));
+        let precedes_others =
+            first.completed_at().is_some_and(|end| others.iter().all(|other| end < other.invoked_at()));
         first.f() == "init" && precedes_others && first.is_ok() && others.iter().any(has_reads)
     })
 }

@@ -114,18 +114,10 @@ fn serializability_matches_brute_force() {
                     .map(|(process, request_and_response)| (process, kind, "txn", request_and_response[phase].clone())),
             );
         }
-        let to_event = |(index, (process, kind, f, value)): (u64, (u64, Kind, &str, Value))| Event {
-            index,
-            time: std::time::Duration::ZERO,
-            process: Actor::Process(process),
-            node: None,
-            kind,
-            f: f.into(),
-            key: Value::Nil,
-            value,
-            error: None,
-        };
-        let history = History { events: (0..).zip(events).map(to_event).collect() };
+        let mut history = History::default();
+        for (index, (process, kind, f, value)) in (0..).zip(&events) {
+            history.push(Event { index, value, ..Event::new(Actor::Process(*process), *kind, f) });
+        }
         let verdict = judge::judge("rw-register/serializable", None, &history, Options::default()).unwrap().verdict;
         if matches!(verdict, Verdict::Unknown(_)) {
             undecided_count += 1;

@@ -1,8 +1,5 @@
 //! Generates small random histories of list and register transactions, for comparison with brute-force checks.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use crate::history::random::SplitMix;
 use crate::{Actor, Event, History, Kind, Value};
 
@@ -168,19 +165,13 @@ impl HistoryCase {
                 .extend([(txn.invoked_at, txn_index, Kind::Invoke), (txn.completed_at, txn_index, completion_kind)]);
         }
         endpoints.sort_by_key(|(time, txn_index, _)| (*time, *txn_index));
-        let to_event = |(index, (_, txn_index, kind)): (u64, (usize, usize, Kind))| Event {
-            index,
-            time: Duration::ZERO,
-            process: Actor::Process(self.txns[txn_index].process),
-            node: None,
-            kind,
-            f: Arc::from("txn"),
-            key: Value::Nil,
-            value: Value::list(
-                self.txns[txn_index].steps.iter().map(|step| self.encode_step(txn_index, *step, kind == Kind::Ok)),
-            ),
-            error: None,
-        };
-        History { events: (0..).zip(endpoints).map(to_event).collect() }
+
+        let mut history = History::default();
+        for (index, (_, txn_index, kind)) in (0..).zip(endpoints) {
+            let txn = &self.txns[txn_index];
+            let value = &Value::list(txn.steps.iter().map(|step| self.encode_step(txn_index, *step, kind == Kind::Ok)));
+            history.push(Event { index, value, ..Event::new(Actor::Process(txn.process), kind, "txn") });
+        }
+        history
     }
 }

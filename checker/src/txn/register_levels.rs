@@ -13,7 +13,7 @@ use super::model::Model;
 use super::observations::Observations;
 use super::register::{Assumptions, UnwrittenValuePolicy, Writes, analyze};
 use crate::collect_map::CollectMap;
-use crate::{History, Value, Verdict};
+use crate::{Event, History, Value, Verdict};
 
 /// Returns the verdicts under the rule for unwritten values that `netsplit check` uses by default.
 #[cfg(test)]
@@ -195,11 +195,11 @@ pub(crate) fn with_initial_as_nil(history: &History, initial: &Value) -> History
         Some([f, key, value]) if value == initial => Value::list([f.clone(), key.clone(), Value::Nil]),
         _ => step.clone(),
     };
-    let mut history = history.clone();
-    for event in &mut history.events {
-        if let Some(steps) = event.value.as_list() {
-            event.value = Value::list(steps.iter().map(replace_initial));
-        }
+
+    let mut replaced = History::with_capacity(history.len());
+    for event in history.events() {
+        let steps = event.value.as_list().map(|steps| Value::list(steps.iter().map(replace_initial)));
+        replaced.push(Event { value: steps.as_ref().unwrap_or(event.value), ..event });
     }
-    history
+    replaced
 }

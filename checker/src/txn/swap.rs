@@ -70,7 +70,7 @@ impl<'h> ObjectGroup<'h> {
             *value_counts.entry(value).or_default() += 1;
         }
         let is_unexpected = |value: &&&Value| {
-            self.creations.get(**value).is_none_or(|create| Some(create.invoked_at) > read.completed_at)
+            self.creations.get(**value).is_none_or(|create| Some(create.invoked_at()) > read.completed_at())
         };
         if let Some(unexpected_value) = value_counts.keys().find(is_unexpected) {
             return Some(SnapshotDefect::Unexpected(unexpected_value));
@@ -92,7 +92,7 @@ impl<'h> ObjectGroup<'h> {
             let Some(defect) = defect else { continue };
             let next_consistent = checked_snapshots
                 .iter()
-                .find(|(later, _, defect)| defect.is_none() && later.invoked_at > read.invoked_at);
+                .find(|(later, _, defect)| defect.is_none() && later.invoked_at() > read.invoked_at());
             let anomaly = match (defect, next_consistent) {
                 (SnapshotDefect::Unexpected(_), _) => "unexpected-value",
                 (SnapshotDefect::Torn { .. }, Some(_)) => "fractured-read",
@@ -102,7 +102,7 @@ impl<'h> ObjectGroup<'h> {
                 let previous_consistent = checked_snapshots
                     .iter()
                     .rev()
-                    .find(|(earlier, _, defect)| defect.is_none() && earlier.completed_at < Some(read.invoked_at));
+                    .find(|(earlier, _, defect)| defect.is_none() && earlier.completed_at() < Some(read.invoked_at()));
                 let neighbors =
                     (previous_consistent.map(|(earlier, ..)| *earlier), next_consistent.map(|(later, ..)| *later));
                 findings.push(self.build_finding(anomaly, key, read, snapshot, defect, neighbors));
@@ -178,7 +178,7 @@ impl<'h> ObjectGroup<'h> {
 
     /// Describes what is known about the other half of a swap when no later snapshot is consistent.
     fn describe_unrepaired_swap(&self, read: &Operation<'h>) -> &'static str {
-        let is_last = self.snapshots.iter().all(|(other, _)| Some(other.invoked_at) <= read.completed_at);
+        let is_last = self.snapshots.iter().all(|(other, _)| Some(other.invoked_at()) <= read.completed_at());
         if is_last {
             "there is no later snapshot to show whether the swap was ever completed"
         } else {
@@ -192,10 +192,11 @@ impl<'h> ObjectGroup<'h> {
         read: &Operation<'h>,
         last_consistent_read: Option<&Operation<'h>>,
     ) -> impl Iterator<Item = &Operation<'h>> {
-        let (window_start, window_end) = (last_consistent_read.map(|snapshot| snapshot.invoked_at), read.completed_at);
+        let (window_start, window_end) =
+            (last_consistent_read.map(|snapshot| snapshot.invoked_at()), read.completed_at());
         self.swaps.iter().filter(move |swap| {
             let is_indeterminate = !swap.is_ok();
-            Some(swap.invoked_at) < window_end && (is_indeterminate || swap.completed_at > window_start)
+            Some(swap.invoked_at()) < window_end && (is_indeterminate || swap.completed_at() > window_start)
         })
     }
 }
@@ -212,7 +213,7 @@ fn describe_recovery(
     next_consistent: &Operation<'_>,
 ) -> String {
     let index = read.index();
-    let completed_before_read = |swap: &Operation<'_>| swap.completed_at.is_some_and(|end| end < read.invoked_at);
+    let completed_before_read = |swap: &Operation<'_>| swap.completed_at().is_some_and(|end| end < read.invoked_at());
     let conclusion = match suspect_swap {
         Some(swap) if completed_before_read(swap) => {
             format!("half of the swap was missing in #{index}, although the swap had been acknowledged")
@@ -240,9 +241,9 @@ impl Checker for Swaps {
         let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
         // A snapshot that completed before the first swap began could not have seen half of a swap.
         let was_exercised = |group: &ObjectGroup<'_>| {
-            let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at);
+            let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at());
             first_swap_at.is_some_and(|first_swap_at| {
-                group.snapshots.iter().any(|(read, _)| read.completed_at > Some(first_swap_at))
+                group.snapshots.iter().any(|(read, _)| read.completed_at() > Some(first_swap_at))
             })
         };
         let pass = Verdict::vacuous_if(!groups.values().any(was_exercised), "no snapshot was read after a swap");

@@ -1,8 +1,5 @@
 //! Tests the transaction checkers with small valid and invalid histories, written in a shorthand notation.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use super::*;
 use crate::Checker as _;
 use crate::{Actor, Event, History, Kind, Value};
@@ -11,7 +8,7 @@ use crate::{Actor, Event, History, Kind, Value};
 /// and `n` complete a transaction as `ok`, `fail` and `info`. For registers, `wx=1` is a write and `rx=1` is a read.
 pub(super) fn history(shorthand: &str) -> History {
     let mut in_flight = std::collections::BTreeMap::new();
-    let mut events = Vec::new();
+    let mut history = History::default();
     for (index, line) in (0..).zip(shorthand.split_whitespace().collect::<Vec<_>>().chunks(2)) {
         let (kind, process) = line[0].split_at(1);
         let process: u64 = process.parse().unwrap();
@@ -26,19 +23,9 @@ pub(super) fn history(shorthand: &str) -> History {
             in_flight.insert(process, text);
         }
         let value = Value::list(text.split(',').filter(|mop| *mop != "-").map(parse_micro_op));
-        events.push(Event {
-            index,
-            time: Duration::ZERO,
-            process: Actor::Process(process),
-            node: None,
-            kind,
-            f: Arc::from("txn"),
-            key: Value::Nil,
-            value,
-            error: None,
-        });
+        history.push(Event { index, value: &value, ..Event::new(Actor::Process(process), kind, "txn") });
     }
-    History { events }
+    history
 }
 
 /// Builds a history in which all transactions overlap, each on its own process. A leading `!` makes a transaction fail,

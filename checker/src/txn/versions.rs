@@ -8,7 +8,7 @@ use super::decode::{Mop, TxnOutcome, Txns};
 use super::graph::{GraphBuilder, WW};
 use super::model::Anomaly;
 use super::register::Assumptions;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::{Value, sort};
 
 /// A transaction's externally visible read and write of one key.

@@ -1,9 +1,5 @@
 //! Tests how missing keys are read, and that each assumption behind a verdict is reported with a flag that works.
 
-use netsplit_checker::formats::{self, DecompressionLimits, Limits};
-use netsplit_checker::judge::compact;
-use netsplit_checker::linearizable::Options;
-
 use super::{assert_check_output, check_output, sequential_history};
 
 #[test]
@@ -72,21 +68,6 @@ fn a_violation_is_reported_with_its_assumption() {
     ] {
         let output = check_output(model, None, sequential_history(operations).as_bytes());
         assert!(output.starts_with("invalid") && !output.contains("assuming"), "{output}");
-    }
-}
-
-#[test]
-fn the_fast_path_gives_no_verdict_that_rests_on_an_assumption() {
-    for (operations, has_verdict) in [
-        ("write 1; write 2; read -> 1", true),
-        ("read -> 0; write 1", false),
-        ("read -> \"\"; write 1", false),
-        ("write [1 1]; write [2 2]; read -> [1 1]", false),
-    ] {
-        let text = sequential_history(operations);
-        let history = formats::read_plain(text.as_bytes(), None, Limits::default(), DecompressionLimits::default());
-        let judgement = history.and_then(|history| compact::judge("register", None, &history, Options::default()));
-        assert_eq!(judgement.is_some(), has_verdict, "{operations}");
     }
 }
 

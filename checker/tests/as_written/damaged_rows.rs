@@ -1,6 +1,6 @@
 //! Tests rows that have too many cells, and files that end in the middle of a row.
 
-use netsplit_checker::formats::{self, DecompressionLimits, Limits};
+use netsplit_checker::formats;
 
 use super::assert_check_output;
 
@@ -44,7 +44,7 @@ fn an_escaped_pipe_is_part_of_a_markdown_cell() {
         let table =
             format!("| start | end | f | value |\n|---|---|---|---|\n| 1 | 2 | write | {quote}a\\|b\\c{quote} |\n");
         let history = formats::read(table.as_bytes(), None).unwrap().history;
-        assert_eq!(history.events[0].value.as_text(), Some("a|b\\c"));
+        assert_eq!(history.event(0).value.as_text(), Some("a|b\\c"));
     }
 }
 
@@ -69,17 +69,6 @@ fn a_complete_last_row_needs_no_line_ending() {
     assert_check_output("register", "start,end,f,value\n1,2,write,a\n3,4,read,", "invalid", "line 3 has no value");
     assert_check_output("register", "start,end,f,value\n1,2,write,a\n3,4,read,nil", "invalid", "");
     assert_check_output("register", "start,end,f,value,result\n1,2,write,a,\n3,4,read,a,", "valid", "");
-}
-
-#[test]
-fn the_fast_reader_leaves_damaged_rows_to_the_general_reader() {
-    let is_plain = |last_row: &str| {
-        let text = format!("start,end,f,value\n1,2,write,1\n{last_row}");
-        formats::read_plain(text.as_bytes(), None, Limits::default(), DecompressionLimits::default()).is_some()
-    };
-    assert!(!is_plain("1,1,read,\n1,1,read,\n2,2,read,\n2,2,read,\n"), "the times have lost the order");
-    assert_eq!(["3,4,read,1", "3,4,read,\n"].map(is_plain), [true; 2]);
-    assert_eq!(["3,4,read,1,2\n", "3,4,read", "3,4,read,"].map(is_plain), [false; 3]);
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! Tests operations whose end time means that they never returned.
 
-use netsplit_checker::formats::{self, DecompressionLimits, Limits};
-
 use super::assert_check_output;
 
 /// Spellings of the end of time that are valid numbers in every format.
@@ -78,14 +76,6 @@ fn json_and_edn_can_end_at_the_end_of_time() {
         assert_check_output("register", &edn.replace("END", end), "vacuous", "line 4");
     }
     assert_check_output("register", &native_csv.replace("END", NUMBERS[0]), "valid", "event 3");
-
-    let is_plain = |text: &str| {
-        formats::read_plain(text.as_bytes(), None, Limits::default(), DecompressionLimits::default()).is_some()
-    };
-    for (end, expected) in [("4", true), (NUMBERS[0], false), (NUMBERS[7], false)] {
-        assert_eq!(is_plain(&edn.replace("END", end)), expected, "{end}");
-        assert_eq!(is_plain(&histories_with_empty_read(end)[0]), expected, "{end}");
-    }
 }
 
 #[test]

@@ -95,8 +95,8 @@ fn rejects_concatenated_logs_with_overlapping_indices() {
 fn keeps_event_indices_from_the_file_if_they_are_unique() {
     let text = "{:index 7 :process 0 :type :invoke :f :read} {:index 8 :process 0 :type :ok :f :read :value 1}";
     let history = netsplit_checker::formats::read(text.as_bytes(), None).expect("Jepsen's maps").history;
-    assert_eq!(history.events.iter().map(|event| event.index).collect::<Vec<_>>(), [7, 8]);
+    assert_eq!(history.events().map(|event| event.index).collect::<Vec<_>>(), [7, 8]);
     let with_duplicate_index =
         netsplit_checker::formats::read(text.replace('8', "7").as_bytes(), None).expect("Jepsen's maps").history;
-    assert_eq!(with_duplicate_index.events.iter().map(|event| event.index).collect::<Vec<_>>(), [0, 1]);
+    assert_eq!(with_duplicate_index.events().map(|event| event.index).collect::<Vec<_>>(), [0, 1]);
 }

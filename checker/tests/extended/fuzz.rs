@@ -1,11 +1,9 @@
 //! A short, deterministic fuzz test. No input file may make a parser panic, hang or exhaust memory, and no history may
 //! do so to a checker. `checker/fuzz` fuzzes more extensively.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
-use netsplit_checker::history::lint;
+use netsplit_checker::formats::{self, Format, Limits};
 use netsplit_checker::linearizable::Options;
 use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
 
@@ -106,13 +104,6 @@ impl Rng {
 /// and read round trip.
 fn parse_and_round_trip(bytes: &[u8], format: Option<Format>) -> bool {
     let limits = Limits { record_bytes: 1 << 16, depth: 64, memory_bytes: 1 << 20 };
-    if let Some(fast_result) = formats::read_plain(bytes, format, limits, DecompressionLimits::default()) {
-        let unbounded_limits = Limits { memory_bytes: u64::MAX, ..limits };
-        let imported = formats::read_with_limits(bytes, format, unbounded_limits)
-            .expect("a history that the fast reader accepts is well formed");
-        assert_eq!(fast_result.to_history(), imported.history, "{format:?}: {}", String::from_utf8_lossy(bytes));
-        assert!(imported.warnings.is_empty() && imported.lint() == lint::Report::default());
-    }
     let Ok(imported) = formats::read_with_limits(bytes, format, limits) else { return false };
     let _ = imported.lint();
     let _ = formats::independent::split(imported.history.clone());
@@ -237,31 +228,27 @@ impl Rng {
         let operation_names: Vec<&str> =
             (0..=self.below(3)).map(|_| OPERATIONS[self.below(OPERATIONS.len())]).collect();
         let mut in_flight: [Option<(&str, Value, Value)>; 3] = [None, None, None];
-        let mut random_event = |rng: &mut Rng, index: usize| {
-            let process = rng.below(3);
+        let mut history = History::default();
+        for index in 0..self.below(24) as u64 {
+            let process = self.below(3);
             let (kind, (f, key, value)) = if let Some((f, key, request)) = in_flight[process].take() {
-                let kind = [Kind::Ok, Kind::Ok, Kind::Ok, Kind::Fail, Kind::Info, Kind::Invoke][rng.below(6)];
-                let value = if rng.below(3) == 0 { request } else { rng.random_value(3) };
+                let kind = [Kind::Ok, Kind::Ok, Kind::Ok, Kind::Fail, Kind::Info, Kind::Invoke][self.below(6)];
+                let value = if self.below(3) == 0 { request } else { self.random_value(3) };
                 (kind, (f, key, value))
             } else {
-                let key = if rng.below(2) == 0 { Value::Nil } else { rng.random_value(1) };
-                let request = (operation_names[rng.below(operation_names.len())], key, rng.random_value(3));
+                let key = if self.below(2) == 0 { Value::Nil } else { self.random_value(1) };
+                let request = (operation_names[self.below(operation_names.len())], key, self.random_value(3));
                 in_flight[process] = Some(request.clone());
                 (Kind::Invoke, request)
             };
-            Event {
-                index: index as u64,
-                time: Duration::ZERO,
-                process: Actor::Process(process as u64),
-                node: None,
-                kind,
-                f: Arc::from(f),
-                key,
-                value,
-                error: None,
-            }
-        };
-        History { events: (0..self.below(24)).map(|index| random_event(self, index)).collect() }
+            history.push(Event {
+                index,
+                key: &key,
+                value: &value,
+                ..Event::new(Actor::Process(process as u64), kind, f)
+            });
+        }
+        history
     }
 }
 

@@ -44,7 +44,7 @@ pub(crate) fn classify(
                 && specification.key(operation) == specification.key(&culprit.0)
         };
         let started_ops =
-            operations.iter().take_while(|history_op| Some(history_op.invoked_at) < culprit.0.completed_at);
+            operations.iter().take_while(|history_op| Some(history_op.invoked_at()) < culprit.0.completed_at());
         let unsuccessful_write = started_ops
             .filter_map(|history_op| Some((*history_op, decode(history_op)?)))
             .find(is_unsuccessful_write)

@@ -4,7 +4,7 @@
 //! known message lies between them.
 
 use crate::Kind;
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 
 use super::traffic::{MessageRef, ParsedHistory, Txn};
 

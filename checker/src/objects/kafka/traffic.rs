@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::compact::to_u32;
+use crate::history::to_u32;
 use crate::{History, Kind, Operation, Value};
 
 /// The names of the operations whose value is a list of micro-operations.
@@ -88,17 +88,17 @@ impl<'h> ParsedHistory<'h> {
     }
 
     fn add_operation(&mut self, operation: &Operation<'h>) -> Result<(), String> {
-        let outcome = operation.completion.map_or(Kind::Info, |event| event.kind);
+        let outcome = operation.completion().map_or(Kind::Info, |event| event.kind);
         // An unacknowledged operation may complete without a value, not even an echo of the request.
-        let response = operation.completion.map(|event| &event.value).filter(|value| value.as_list().is_some());
+        let response = operation.completion().map(|event| event.value).filter(|value| value.as_list().is_some());
         let value = response.unwrap_or(operation.argument());
         let mut txn = Txn {
             index: operation.index(),
             process: operation.process(),
             outcome,
             is_committed: outcome == Kind::Ok,
-            invoked_at: operation.invoked_at,
-            completed_at: operation.completed_at,
+            invoked_at: operation.invoked_at(),
+            completed_at: operation.completed_at(),
             sends: Vec::new(),
             polls: Vec::new(),
             has_poll_result: false,

@@ -42,7 +42,7 @@ fn random_history(seed: u64) -> History {
 type ElementSummary = (ElementOutcome, Option<u64>, Option<u64>, bool, Option<u64>);
 
 fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &Value) -> ElementSummary {
-    let adds: Vec<_> = operations.iter().filter(|o| o.f() == "add" && o.invocation.value == *element).collect();
+    let adds: Vec<_> = operations.iter().filter(|o| o.f() == "add" && o.argument() == element).collect();
     let occurrences = |read: &Operation<'_>| match read.outcome() {
         Outcome::Ok(Value::List(items)) => items.iter().filter(|item| *item == element).count(),
         _ => 0,
@@ -51,7 +51,8 @@ fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &V
         operations.iter().filter(|o| o.f() == "read" && matches!(o.outcome(), Outcome::Ok(Value::List(_)))).collect();
     let reads_with_element: Vec<_> = reads.iter().filter(|read| occurrences(read) > 0).collect();
     let duplicated_in = reads.iter().find(|read| occurrences(read) > 1).map(|read| read.index());
-    let precedes_all_adds = |read: &&&&Operation<'_>| !adds.iter().any(|add| Some(add.invoked_at) < read.completed_at);
+    let precedes_all_adds =
+        |read: &&&&Operation<'_>| !adds.iter().any(|add| Some(add.invoked_at()) < read.completed_at());
     if let Some(phantom_read) = reads_with_element.iter().find(precedes_all_adds) {
         return (ElementOutcome::Phantom, Some(phantom_read.index()), None, false, duplicated_in);
     }
@@ -62,13 +63,13 @@ fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &V
     }
     let confirmations =
         adds.iter().filter(|add| add.is_ok() && !add.is_refused()).chain(reads_with_element.iter().copied());
-    let Some(first_confirmation) = confirmations.min_by_key(|op| op.completed_at) else {
+    let Some(first_confirmation) = confirmations.min_by_key(|op| op.completed_at()) else {
         return (ElementOutcome::NeverRead, None, None, false, duplicated_in);
     };
     let reads_without_element: Vec<_> = reads.iter().filter(|read| occurrences(read) == 0).collect();
-    let is_after_known = |read: &&&&Operation<'_>| Some(read.invoked_at) > first_confirmation.completed_at;
-    let last_present = reads_with_element.last().map(|read| read.invoked_at);
-    let last_missing = reads_without_element.last().map(|read| read.invoked_at);
+    let is_after_known = |read: &&&&Operation<'_>| Some(read.invoked_at()) > first_confirmation.completed_at();
+    let last_present = reads_with_element.last().map(|read| read.invoked_at());
+    let last_missing = reads_without_element.last().map(|read| read.invoked_at());
     let is_settled = |read: &&&Operation<'_>| checker.settled_from.is_some_and(|from| read.index() >= from);
     let is_stale = reads_without_element.iter().any(|read| is_after_known(&read));
     let outcome = if reads_without_element.iter().any(|read| is_after_known(&read) && is_settled(read)) {

@@ -165,17 +165,17 @@ fn agrees_with_brute_force_on_random_histories() {
     for seed in 0..random::history_count() {
         let lines = random_concurrent_history(seed);
         let history = parse_history(&lines);
-        let settled_from = SplitMix(!seed).below(history.events.len() as u64 + 2);
+        let settled_from = SplitMix(!seed).below(history.len() as u64 + 2);
         let operations = history.operations().unwrap();
         let timed_accesses: Vec<(Access<'_>, usize, usize, bool)> = decode_accesses(&history, &Value::Nil)
             .unwrap()
             .into_iter()
             .map(|access| {
                 let operation = operations.iter().find(|candidate| candidate.index() == access.index).unwrap();
-                let completed_at = if access.is_pending() { usize::MAX } else { operation.completed_at.unwrap() };
+                let completed_at = if access.is_pending() { usize::MAX } else { operation.completed_at().unwrap() };
                 (
                     access,
-                    operation.invoked_at,
+                    operation.invoked_at(),
                     completed_at,
                     operation.f() == "read" && operation.index() < settled_from,
                 )
