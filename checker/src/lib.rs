@@ -22,7 +22,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`history`] | Events, operations and values, with linting and statistics |
-//! | [`formats`] | Parsers for histories from Jepsen, Maelstrom, Porcupine and other tools |
+//! | [`formats`] | Reading and writing files: bytes become `records`, and a `reading` of the records gives a history |
 //! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
 //! | [`models`] | Sequential specifications, such as register, queue and stack |
 //! | [`specification`] | The specifications of the link shortener and ping-pong, as models for porcupine-rs |
@@ -68,6 +68,8 @@ pub mod linearizable;
 pub mod lost_writes;
 pub mod models;
 pub mod objects;
+mod reading;
+mod records;
 pub mod registers;
 mod sort;
 #[doc(hidden)]
@@ -76,6 +78,7 @@ pub mod specification;
 pub mod stale_reads;
 pub mod txn;
 pub mod verdict;
+mod vocabulary;
 
 pub use history::{Actor, Event, History, Kind, Operation, Outcome, Value};
 pub use limits::Limits;

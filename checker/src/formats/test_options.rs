@@ -5,8 +5,8 @@
 
 use std::io::BufRead;
 
-use super::input::Input;
-use super::{DecompressionLimits, jepsen_log};
+use crate::records::input::Input;
+use crate::records::{Limits, jepsen_log};
 
 /// The maximum number of bytes that are searched for options.
 const MAX_SEARCHED_BYTES: usize = 1 << 20;
@@ -66,15 +66,13 @@ impl TestOptions {
 }
 
 fn read_until_first_operation(log: impl BufRead) -> Option<String> {
-    let mut input = Input::new(log, MAX_SEARCHED_BYTES, DecompressionLimits::default()).ok()?;
+    let mut input = Input::new(log, Limits { record_bytes: MAX_SEARCHED_BYTES, ..Limits::default() }).ok()?;
     let mut text = String::new();
-    let mut line = Vec::new();
-    while text.len() < MAX_SEARCHED_BYTES && input.next_line(&mut line).unwrap_or(false) {
-        let line = String::from_utf8_lossy(&line);
-        if jepsen_log::parse_log_line(&line).is_some() {
+    while let Ok(Some(line)) = input.next_line() {
+        if text.len() >= MAX_SEARCHED_BYTES || jepsen_log::parse_log_line(line.text).is_some() {
             break;
         }
-        text.extend([&*line, "\n"]);
+        text.extend([line.text, "\n"]);
     }
     Some(text)
 }

@@ -2,11 +2,11 @@
 
 use std::io::BufRead;
 
-use super::cursor::{Cursor, ReadContext};
-use super::edn_value::{for_each_entry, parse_value};
-use super::input::{Input, Syntax};
-use super::{DecompressionLimits, Limits};
 use crate::Value;
+use crate::records::Limits;
+use crate::records::cursor::{Cursor, ReadContext};
+use crate::records::edn_value::parse_value;
+use crate::records::input::Input;
 
 /// The maximum size of the results. A failed test lists its anomalies there.
 const MAX_RESULTS_BYTES: usize = 64 << 20;
@@ -26,24 +26,14 @@ pub enum TestResult {
 impl TestResult {
     /// Reads the top-level `:valid?` of a file that may be compressed with gzip. Returns `None` if there is none.
     pub fn read(results: impl BufRead) -> Option<TestResult> {
-        let mut input = Input::new(results, MAX_RESULTS_BYTES, DecompressionLimits::default()).ok()?;
-        let mut form = Vec::new();
-        let first_byte = input.next_token(Syntax::Edn).ok()??;
-        input.read_form(first_byte, Syntax::Edn, &mut form).ok()?;
+        let limits = Limits { record_bytes: MAX_RESULTS_BYTES, memory_bytes: 1 << 30, ..Limits::default() };
+        let results = Input::new(results, limits).ok()?.parse_form(|text| {
+            let mut context = ReadContext::new(limits);
+            let mut cursor = Cursor::new(text, &mut context);
+            Ok((parse_value(&mut cursor)?, cursor.offset))
+        });
 
-        let text = String::from_utf8_lossy(&form);
-        let mut context = ReadContext::new(Limits { memory_bytes: 1 << 30, ..Limits::default() });
-        let mut is_valid = Value::Nil;
-        for_each_entry(&mut Cursor::new(&text, &mut context), |cursor, name| {
-            let value = parse_value(cursor)?;
-            if name.as_text() == Some("valid?") {
-                is_valid = value;
-            }
-            Ok(())
-        })
-        .ok()?;
-
-        match is_valid {
+        match results.ok()?.field("valid?")? {
             Value::Bool(true) => Some(TestResult::Valid),
             Value::Bool(false) => Some(TestResult::Invalid),
             other => (other.as_text() == Some("unknown")).then_some(TestResult::Unknown),

@@ -1,13 +1,13 @@
-//! Checks that a history is well formed before any checker interprets it.
+//! Checks that a history is well formed before it is passed to a checker.
 //!
-//! Native formats are linted strictly, and a history that fails is not checked. In an imported history, the only errors
-//! are events that cannot be paired into operations, because real-world files reuse process numbers and have arbitrary
-//! indices.
+//! A history that netsplit recorded must follow every rule. Files from other tools reuse process numbers and have
+//! arbitrary indices, so only their completions are compared with their invocations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::excerpt::truncate_for_display;
+use crate::vocabulary::operations::STEP_NAMES;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// A problem with one event of a history.
@@ -25,78 +25,38 @@ impl fmt::Display for Finding {
     }
 }
 
-/// The results of linting a history. Each list is in history order.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Report {
-    /// The problems that prevent the history from being checked.
-    pub errors: Vec<Finding>,
-    /// The problems that do not prevent checking.
-    pub warnings: Vec<Finding>,
-}
-
-/// Lints a history in a native format. Every finding is an error.
-pub fn lint_native(history: &History) -> Report {
-    let (mut errors, irregularities) = collect_findings(history);
-    errors.extend(irregularities);
-    crate::sort::by_key(&mut errors, |(position, _)| *position);
-    Report { errors: strip_positions(errors), warnings: Vec::new() }
-}
-
-/// Lints an imported history. Only events that cannot be paired are errors.
-pub fn lint_imported(history: &History) -> Report {
-    let (errors, warnings) = collect_findings(history);
-    Report { errors: strip_positions(errors), warnings: strip_positions(warnings) }
-}
-
-/// A finding with its position in the history.
-type PositionedFinding = (usize, Finding);
-
-fn strip_positions(findings: Vec<PositionedFinding>) -> Vec<Finding> {
-    findings.into_iter().map(|(_, finding)| finding).collect()
-}
-
-/// Returns the findings about events that cannot be paired, and the remaining findings.
-fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<PositionedFinding>) {
-    let mut pairing_errors = Vec::new();
-    let mut irregularities = Vec::new();
+/// Returns the first event that breaks a rule of the histories that netsplit records.
+pub fn first_irregularity(history: &History) -> Option<Finding> {
     let mut open_invocations: BTreeMap<u64, Event<'_>> = BTreeMap::new();
     let mut retired_processes: BTreeSet<u64> = BTreeSet::new();
     let mut previous_index = None;
-    for (position, event) in history.events().enumerate() {
-        let index = event.index;
-        let make_finding = |message| (position, Finding { index, message });
-        if let Some(previous_index) = previous_index.replace(index)
-            && index <= previous_index
-        {
-            irregularities
-                .push(make_finding(format!("its index is not greater than the previous index, {previous_index}")));
+    let mut describe = |event| {
+        let Event { index, process, kind, .. } = event;
+        if let Some(previous_index) = previous_index.replace(index).filter(|previous| index <= *previous) {
+            return Some(format!("its index is not greater than the previous index, {previous_index}"));
         }
-        let Actor::Process(process) = event.process else { continue };
-        if event.kind == Kind::Invoke {
-            if let Some(Event { index: open_index, .. }) = open_invocations.insert(process, event) {
-                let message = format!(
-                    "process {process} invokes an operation while its operation from event {open_index} is still open"
-                );
-                pairing_errors.push(make_finding(message));
-            }
-            if retired_processes.remove(&process) {
-                irregularities.push(make_finding(format!(
-                    "process {process} invokes an operation after its previous one ended in `info`; use a new \
-                     process number"
-                )));
-            }
-            continue;
-        }
-        match open_invocations.remove(&process) {
-            None => pairing_errors
-                .push(make_finding(format!("process {process} completes an operation that it never invoked"))),
-            Some(invocation) => pairing_errors.extend(describe_mismatch(invocation, event).map(make_finding)),
-        }
-        if event.kind == Kind::Info {
+        let Actor::Process(process) = process else { return None };
+
+        if kind == Kind::Info {
             retired_processes.insert(process);
         }
-    }
-    (pairing_errors, irregularities)
+        if kind != Kind::Invoke {
+            return match open_invocations.remove(&process) {
+                Some(invocation) => describe_mismatch(invocation, event),
+                None => Some(format!("process {process} completes an operation that it never invoked")),
+            };
+        }
+
+        let problem = match open_invocations.insert(process, event) {
+            Some(open) => format!("while its operation from event {} is still open", open.index),
+            None if retired_processes.contains(&process) => {
+                "after its previous one ended in `info`; use a new process number".to_owned()
+            }
+            None => return None,
+        };
+        Some(format!("process {process} invokes an operation {problem}"))
+    };
+    history.events().find_map(|event| Some(Finding { index: event.index, message: describe(event)? }))
 }
 
 /// Returns a message if the completion does not match the invocation. A completion may omit the key.
@@ -133,16 +93,13 @@ pub fn first_mismatched_completion(history: &History) -> Option<Finding> {
     })
 }
 
-/// The names of the steps of transactions.
-pub(crate) const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write", "send", "poll"];
-
 /// Returns whether `response` has the same steps and keys as the request, if the request is a transaction or a
 /// `[key value]` tuple.
 ///
 /// A nil response to a transaction does not match, because it would hide the transaction's writes.
 fn response_matches_request(op_name: &str, request: &Value, response: &Value) -> bool {
     let Some(request) = request.as_list() else { return true };
-    if request.first().and_then(step_name).is_some_and(|name| MICRO_OP_NAMES.contains(&name)) {
+    if request.first().and_then(step_name).is_some_and(|name| STEP_NAMES.contains(&name)) {
         let Some(response) = response.as_list() else { return !response.is_nil() };
         // The importer appends a `rebalance` step that lists the keys reassigned during the operation.
         let mut response = response.iter().filter(|step| step_name(step) != Some("rebalance"));
@@ -186,69 +143,60 @@ fn is_same_step(request: &Value, returned_step: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::formats::{Format, read};
 
-    /// Asserts the findings of the strict lint for events written as `index process type`.
-    fn assert_findings(events: &str, expected: &[&str]) -> History {
-        let to_json_line = |event: &str| {
-            let tokens: Vec<_> = event.split(' ').collect();
-            format!("{{\"index\":{},\"process\":{},\"type\":\"{}\",\"f\":\"x\"}}\n", tokens[0], tokens[1], tokens[2])
+    /// Returns the first irregularity of events written as `index process type`.
+    fn irregularity(events: &str) -> Option<String> {
+        let parse = |event: &str| {
+            let [index, process, kind] = event.split(' ').collect::<Vec<_>>()[..] else { panic!("{event}") };
+            let kind = [("invoke", Kind::Invoke), ("ok", Kind::Ok), ("info", Kind::Info)]
+                .into_iter()
+                .find_map(|(name, candidate)| (name == kind).then_some(candidate));
+            let process = Actor::Process(process.parse().unwrap());
+            Event { index: index.parse().unwrap(), ..Event::new(process, kind.unwrap(), "x") }
         };
-        let text: String = events.split(", ").map(to_json_line).collect();
-        let history = read(text.as_bytes(), Some(Format::Jsonl)).unwrap().history;
-        let actual: Vec<_> = lint_native(&history).errors.iter().map(ToString::to_string).collect();
-        assert_eq!(actual, expected);
-        history
+        first_irregularity(&events.split(", ").map(parse).collect()).map(|finding| finding.to_string())
     }
 
     #[test]
     fn accepts_a_clean_history() {
-        assert_findings("0 0 invoke, 1 1 invoke, 3 0 ok, 4 1 info, 5 0 invoke, 6 2 invoke", &[]);
+        assert_eq!(irregularity("0 0 invoke, 1 1 invoke, 3 0 ok, 4 1 info, 5 0 invoke, 6 2 invoke"), None);
     }
 
     #[test]
-    fn rejects_a_completion_without_an_invocation() {
-        let history = assert_findings("0 0 ok", &["event 0: process 0 completes an operation that it never invoked"]);
-        assert_eq!(lint_imported(&history).errors.len(), 1);
-    }
-
-    #[test]
-    fn rejects_two_operations_of_one_process_at_once() {
-        let expected = ["event 1: process 0 invokes an operation while its operation from event 0 is still open"];
-        let history = assert_findings("0 0 invoke, 1 0 invoke", &expected);
-        assert_eq!(lint_imported(&history).errors.len(), 1);
-    }
-
-    #[test]
-    fn rejects_a_completion_that_does_not_match_its_invocation() {
-        let history_text = |f: &str, key: &str| {
-            let invoke = r#"{"index":0,"process":0,"type":"invoke","f":"read","key":"x"}"#;
-            format!("{invoke}\n{{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"{f}\",\"key\":{key}}}\n")
-        };
-        for (f, key, expected) in [
-            ("read", "\"x\"", None),
-            ("read", "null", None),
-            ("write", "\"x\"", Some("event 1: completes the `read` from event 0, but is a `write`")),
-            ("read", "\"y\"", Some("event 1: completes the operation from event 0 on \"x\", but has the key \"y\"")),
+    fn names_the_first_broken_rule() {
+        for (events, expected) in [
+            ("0 0 ok", "event 0: process 0 completes an operation that it never invoked"),
+            (
+                "0 0 invoke, 1 0 invoke",
+                "event 1: process 0 invokes an operation while its operation from event 0 is still open",
+            ),
+            (
+                "0 0 invoke, 1 0 info, 2 0 invoke",
+                "event 2: process 0 invokes an operation after its previous one ended in `info`; use a new process \
+                 number",
+            ),
+            ("1 0 invoke, 1 0 ok", "event 1: its index is not greater than the previous index, 1"),
         ] {
-            let history = read(history_text(f, key).as_bytes(), Some(Format::Jsonl)).unwrap().history;
-            let errors = lint_imported(&history).errors;
-            assert_eq!(errors.first().map(ToString::to_string).as_deref(), expected);
+            assert_eq!(irregularity(events).as_deref(), Some(expected));
         }
     }
 
     #[test]
-    fn a_reused_process_is_only_a_warning_in_an_imported_history() {
-        let expected = [
-            "event 2: process 0 invokes an operation after its previous one ended in `info`; use a new process number",
-        ];
-        let history = assert_findings("0 0 invoke, 1 0 info, 2 0 invoke", &expected);
-        let report = lint_imported(&history);
-        assert_eq!((report.errors.len(), report.warnings.len()), (0, 1));
-    }
-
-    #[test]
-    fn rejects_an_index_out_of_order() {
-        assert_findings("1 0 invoke, 1 0 ok", &["event 1: its index is not greater than the previous index, 1"]);
+    fn rejects_a_completion_that_does_not_match_its_invocation() {
+        let (x, y) = (Value::text("x"), Value::text("y"));
+        for (f, key, expected) in [
+            ("read", &x, None),
+            ("read", &Value::Nil, None),
+            ("write", &x, Some("event 1: completes the `read` from event 0, but is a `write`")),
+            ("read", &y, Some("event 1: completes the operation from event 0 on \"x\", but has the key \"y\"")),
+        ] {
+            let history = History::from_iter([
+                Event { key: &x, ..Event::new(Actor::Process(0), Kind::Invoke, "read") },
+                Event { index: 1, key, ..Event::new(Actor::Process(0), Kind::Ok, f) },
+            ]);
+            for finding in [first_irregularity(&history), first_mismatched_completion(&history)] {
+                assert_eq!(finding.map(|finding| finding.to_string()).as_deref(), expected);
+            }
+        }
     }
 }

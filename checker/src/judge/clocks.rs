@@ -11,8 +11,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::formats::{owned, sort_by_clock};
-use crate::{Actor, Event, History, Kind, Value};
+use crate::reading::ties::{Endpoint, NEVER, Span, order_endpoints};
+use crate::{Actor, Event, History, Kind, Operation, Value};
 
 /// The maximum number of machines that are supported.
 const MAX_MACHINES: usize = 64;
@@ -25,7 +25,7 @@ const INITIAL_MARGIN_NS: i128 = 100_000;
 
 /// Searches for clock offsets under which `is_valid` returns `true`, and describes them. Returns `None` if there is no
 /// sign of clock skew or no such offsets are found.
-pub fn explain_by_clock_skew(history: &History, is_valid: impl Fn(&History) -> bool) -> Option<String> {
+pub(super) fn explain_by_clock_skew(history: &History, is_valid: impl Fn(&History) -> bool) -> Option<String> {
     let constraints = ClockConstraints::from_history(history)?;
     constraints.bounds.values().any(|bound| *bound < 0).then_some(())?;
     let max_margin = constraints.max_feasible_margin()?;
@@ -54,7 +54,7 @@ impl<'h> ClockConstraints<'h> {
     /// machines or too many, or if a process runs on several machines.
     fn from_history(history: &'h History) -> Option<ClockConstraints<'h>> {
         let (mut machines, mut machine_by_process) = (Vec::new(), BTreeMap::new());
-        for event in history.events() {
+        for event in history.client_events() {
             let node = event.node?;
             let machine = machines.iter().position(|machine| *machine == node).unwrap_or_else(|| {
                 machines.push(node);
@@ -72,12 +72,12 @@ impl<'h> ClockConstraints<'h> {
     fn collect_bounds(&mut self, history: &'h History) {
         // A value that is written more than once does not identify its writer, so it is ignored.
         let mut unique_writes: BTreeMap<(&Value, &Value), Option<Event<'_>>> = BTreeMap::new();
-        for event in history.events().filter(|event| event.kind == Kind::Invoke) {
+        for event in history.client_events().filter(|event| event.kind == Kind::Invoke) {
             for written_pair in accessed_values(event, true) {
                 unique_writes.entry(written_pair).and_modify(|first| *first = None).or_insert(Some(event));
             }
         }
-        for completion in history.events().filter(|event| event.kind == Kind::Ok) {
+        for completion in history.client_events().filter(|event| event.kind == Kind::Ok) {
             for read_pair in accessed_values(completion, false) {
                 let Some(write) = unique_writes.get(&read_pair).copied().flatten() else { continue };
                 let (writer, reader) =
@@ -124,13 +124,24 @@ impl<'h> ClockConstraints<'h> {
     }
 
     fn apply_offsets(&self, history: &History, offsets: &[i128]) -> History {
-        let mut events = history.events().map(owned::Event::from).collect::<Vec<_>>();
-        for event in &mut events {
-            let offset_ns = u64::try_from(offsets[self.machine_by_process[&event.view().process]]).unwrap_or(u64::MAX);
-            event.time = event.time.saturating_add(Duration::from_nanos(offset_ns));
-        }
-        let (order, _) = sort_by_clock(&events, &|event| event.time.as_nanos());
-        order.into_iter().map(|position| events[position].view()).collect()
+        let operations: Vec<Operation<'_>> = history.invoked_operations().collect();
+        let shift = |event: Event<'_>| {
+            let time = to_nanos(event.time) + offsets[self.machine_by_process[&event.process]];
+            i64::try_from(time).unwrap_or(NEVER - 1)
+        };
+        let to_span = |operation: &Operation<'_>| Span {
+            process: operation.process(),
+            start: shift(operation.invocation()),
+            end: operation.completion().map_or(NEVER, shift),
+        };
+
+        let endpoints = order_endpoints(&operations.iter().map(to_span).collect::<Vec<_>>());
+        let to_event = |(endpoint, index): (Endpoint, u64)| {
+            let operation = operations[endpoint.span as usize];
+            let event = operation.completion().filter(|_| endpoint.is_completion).unwrap_or(operation.invocation());
+            Event { index, time: Duration::from_nanos(endpoint.time.unsigned_abs()), ..event }
+        };
+        endpoints.into_iter().zip(0..).map(to_event).collect()
     }
 
     fn describe_offsets(&self, offsets: &[i128]) -> String {
@@ -185,7 +196,7 @@ mod tests {
     fn skew_explanation(rows: &str) -> Option<String> {
         let csv_text = format!("node,client,start,end,f,value\n{rows}");
         let imported = formats::read(csv_text.as_bytes(), None).expect("a table");
-        assert!(imported.by_time);
+        assert!(imported.origin.is_sorted_by_time);
         let is_valid = |history: &History| {
             judge("register", None, history, Options::default()).is_ok_and(|result| result.verdict == Verdict::VALID)
         };

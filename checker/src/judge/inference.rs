@@ -34,7 +34,9 @@ const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
 ];
 
 /// Alternative names for operations, each with the name that the models use.
-const ALIASES: [(&str, &str); 21] = [
+const ALIASES: [(&str, &str); 17] = [
+    ("r", "read"),
+    ("w", "write"),
     ("get", "read"),
     ("load", "read"),
     ("put", "write"),
@@ -43,12 +45,6 @@ const ALIASES: [(&str, &str); 21] = [
     ("update", "write"),
     ("del", "delete"),
     ("remove", "delete"),
-    ("compare-and-set", "cas"),
-    ("compare-and-swap", "cas"),
-    ("compareandset", "cas"),
-    ("compareandswap", "cas"),
-    ("compare_and_set", "cas"),
-    ("compare_and_swap", "cas"),
     // Maelstrom's broadcast workload behaves like a set.
     ("broadcast", "add"),
     ("insert", "add"),
@@ -77,14 +73,9 @@ pub(crate) fn is_counter_update(op_name: &str) -> bool {
     op_name != "read" && COUNTER_OPS.contains(&op_name)
 }
 
-/// Returns whether `op_name` is an alias of `cas`.
-pub(crate) fn is_cas(op_name: &str) -> bool {
-    op_name.starts_with("compare") && resolve_alias(&["cas"], op_name).is_some()
-}
-
 /// Returns whether `op_name` is `read` or one of its aliases.
 pub(crate) fn is_read(op_name: &str) -> bool {
-    matches!(op_name, "read" | "get" | "load")
+    matches!(op_name, "read" | "r" | "get" | "load")
 }
 
 /// Returns whether `op_name` returns a value that another operation stored.
@@ -313,7 +304,7 @@ pub fn unrecognized_operation(history: &History) -> Option<&str> {
 }
 
 /// Returns whether any model has the operation `op_name`, under that name or an alias.
-pub(crate) fn is_known_operation(op_name: &str) -> bool {
+fn is_known_operation(op_name: &str) -> bool {
     all_models().any(|(_, names)| is_supported(names, op_name))
 }
 

@@ -1,14 +1,16 @@
 //! Looks up a checker by model name and runs it. The model names are those used by published histories.
 
 mod absent;
-mod assumptions;
-#[doc(hidden)]
-pub mod clocks;
+mod clocks;
 mod deletes;
 #[doc(hidden)]
 pub mod inference;
+mod initial;
 mod interpretation;
+#[doc(hidden)]
+pub mod readings;
 mod registry;
+mod remarks;
 mod results;
 mod tuples;
 mod unreadable;
@@ -16,10 +18,7 @@ mod vacuity;
 
 use std::collections::BTreeMap;
 
-#[doc(hidden)]
-pub use self::vacuity::missing_reads;
 use crate::collect_map::CollectMap;
-use crate::formats::spreadsheet::is_truncated_number;
 use crate::linearizable::{self, Options, UnknownModel};
 use crate::objects::counter::Counter;
 use crate::objects::pn_counter::PnCounter;
@@ -31,13 +30,12 @@ use crate::txn::bank::Bank;
 use crate::txn::register_levels::{levels_with_unwritten_policy, with_initial_as_nil};
 use crate::txn::{self, Model, UnwrittenValuePolicy, predicates};
 use crate::verdict::catch_panic;
-use crate::{Checker, Event, History, Value, Verdict};
+use crate::{Checker, History, Operation, Outcome, Value, Verdict};
 
 #[doc(hidden)]
-pub use assumptions::Assumption;
-#[doc(hidden)]
 pub use interpretation::Interpretation;
-pub use tuples::splits_by_key;
+#[doc(hidden)]
+pub use remarks::Remark;
 
 /// The models that are not in [`linearizable::NAMES`], [`registry`] or the other lists of this module.
 const OTHER_MODELS: &[&str] = &["counter", "pn-counter(final reads)", "bank", "register/sequential"];
@@ -83,6 +81,12 @@ pub struct Judgement {
     /// The verdict for each isolation level based only on its definition. A level is valid only if that has been
     /// proven.
     pub proven: BTreeMap<&'static str, Verdict>,
+}
+
+impl From<Verdict> for Judgement {
+    fn from(verdict: Verdict) -> Judgement {
+        Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() }
+    }
 }
 
 /// Returns the name of every model that [`judge`] supports.
@@ -147,22 +151,23 @@ fn check(model: &str, init: Option<&str>, history: &History, options: Options) -
     }
     let checker = build_checker(model, init, options)?;
     let verdict = catch_panic(|| checker.check(history));
-    Ok(Judgement { verdict: downgrade_if_rounded(verdict, history), levels: BTreeMap::new(), proven: BTreeMap::new() })
+    Ok(if matches!(model, "total-queue" | "at-least-once-queue") { require_drain(verdict, history) } else { verdict }
+        .into())
 }
 
-/// Downgrades an invalid verdict to unknown if a spreadsheet rounded a value. Rounding can make different values equal
-/// or equal values different, so the violation is not certain.
-fn downgrade_if_rounded(verdict: Verdict, history: &History) -> Verdict {
-    let is_rounded = |value: &Value| matches!(value, Value::Number(number) if is_truncated_number(number));
-    if !verdict.is_invalid() {
-        return verdict;
+/// Removes the lost values from the verdict on a queue, unless a client found the queue empty after the last enqueue.
+fn require_drain(verdict: Verdict, history: &History) -> Verdict {
+    let Verdict::Invalid(mut violations) = verdict else { return verdict };
+    let mut last_operations = history.invoked_operations().rev().take_while(|operation| operation.f() != "enqueue");
+    let is_empty =
+        |dequeue: Operation<'_>| dequeue.outcome() == Outcome::Fail || dequeue.response() == Some(&Value::Nil);
+    if !history.operation_names().any(|name| name == "drain") && !last_operations.any(is_empty) {
+        violations.retain(|evidence| evidence.anomaly != "lost");
     }
-    match history.events().find(|event| is_rounded(event.value)) {
-        Some(Event { index, value, .. }) => Verdict::undecided(format!(
-            "#{index} contains {value}, a number that a spreadsheet rounded; save the column as text"
-        )),
-        None => verdict,
-    }
+
+    let reason =
+        "the queue was never found empty at the end, so values may still be in it; use --model unordered-queue";
+    if violations.is_empty() { Verdict::undecided(reason) } else { Verdict::Invalid(violations) }
 }
 
 /// Returns the isolation levels of a transactional model, or an empty list for any other model.
@@ -187,10 +192,15 @@ const MULTI_KEY_MODELS: [&str; 7] = [
     "writes-follow-reads",
 ];
 
+/// Returns whether `model` constrains the order of each client's own operations, and not real time.
+fn needs_sessions(model: &str) -> bool {
+    model == "register/sequential" || MULTI_KEY_MODELS.contains(&model)
+}
+
 /// Returns whether the checker of `model` searches within [`Options::limits`].
 #[doc(hidden)]
 pub fn uses_limits(model: &str) -> bool {
-    model == "register/sequential" || MULTI_KEY_MODELS.contains(&model) || linearizable::NAMES.contains(&model)
+    needs_sessions(model) || linearizable::NAMES.contains(&model)
 }
 
 /// Checks a history in which each key is a separate object.
@@ -307,22 +317,15 @@ fn check_transactions_with_init(
     history: &History,
 ) -> Result<Option<Judgement>, UnknownModel> {
     let (workload, _, required_level) = parse_txn_model(model);
+    if workload == "rw-register" && init == Some(initial::UNKNOWN) {
+        return Ok(check_transactions(model, UnwrittenValuePolicy::Initial, history));
+    }
     if workload == "rw-register" && required_level.is_some() && require_empty_initial(model, init).is_err() {
         let history = with_initial_as_nil(history, &linearizable::parse_initial(model, init)?);
         return Ok(check_transactions(model, UnwrittenValuePolicy::Garbage, &history));
     }
-    let judgement = check_transactions(model, unwritten_value_policy(model, init), history);
+    let judgement = check_transactions(model, UnwrittenValuePolicy::Garbage, history);
     judgement.map(|judgement| require_empty_initial(model, init).map(|()| judgement)).transpose()
-}
-
-/// Decides how to treat values that were read but never written. They may be initial values only for a bare
-/// `rw-register` without `init`, which checks a history as Elle does.
-fn unwritten_value_policy(model: &str, init: Option<&str>) -> UnwrittenValuePolicy {
-    if model == "rw-register" && init.is_none_or(str::is_empty) {
-        UnwrittenValuePolicy::Initial
-    } else {
-        UnwrittenValuePolicy::Garbage
-    }
 }
 
 fn check_transactions(model: &str, unwritten_policy: UnwrittenValuePolicy, history: &History) -> Option<Judgement> {

@@ -66,6 +66,29 @@ impl<'h> UpdateResults<'h> {
     }
 }
 
+/// Returns whether there are several increments without results, and none has the same amount as another on its key. The
+/// results of Redis's `INCR` look like that.
+pub(super) fn may_have_results_as_amounts(history: &History) -> bool {
+    let mut amounts = BTreeSet::new();
+    let updates = history.invoked_operations().filter(|update| is_counter_update(update.f()));
+    let mut known_amounts = updates.filter(|update| !update.argument().is_nil());
+    known_amounts.all(|update| amounts.insert((update.key(), update.argument())))
+        && amounts.len() > 1
+        && UpdateResults::find(history).0.is_empty()
+}
+
+/// Returns the history in which each increment adds 1, and returns the number that `history` has as its amount.
+pub(super) fn move_amounts_to_results(history: &History) -> History {
+    let mut moved = history.clone();
+    for update in history.invoked_operations().filter(|update| is_counter_update(update.f())) {
+        moved.set_value(update.invoked_at(), &Value::Nil);
+        if let Some(position) = update.completed_at() {
+            moved.set_value(position, if update.is_ok() { update.argument() } else { &Value::Nil });
+        }
+    }
+    moved
+}
+
 /// Replaces the 0 that an `acquire` returned with `false`, if the other acquires returned 1, like Redis's `SETNX`.
 pub(super) fn convert_acquire_flags(history: &mut Cow<'_, History>) {
     let acquisitions = history.events().filter(|event| event.kind == Kind::Ok && event.f == "acquire");

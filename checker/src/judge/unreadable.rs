@@ -40,6 +40,11 @@ impl Unreadable {
         // An element is only lost if the last read lacks it, so an earlier read that cannot be parsed changes nothing.
         let final_set_reads = if model == "set-full" { last_reads(&operations) } else { BTreeSet::new() };
 
+        let writes_collections = operations.iter().any(|operation| match (operation.f(), operation.argument()) {
+            ("cas", argument) => is_collection(argument.last_or_self()),
+            (_, argument) => is_collection(argument),
+        });
+
         let mut unreadable: Option<Unreadable> = None;
         for operation in operations.iter().filter(|operation| may_matter(operation)) {
             let Event { key, value, .. } = operation.invocation();
@@ -52,7 +57,7 @@ impl Unreadable {
                     Problem::Shape(result, "a list of elements")
                 }
                 _ => {
-                    let Some(problem) = shape_problem(model, operation) else { continue };
+                    let Some(problem) = shape_problem(model, operation, writes_collections) else { continue };
                     problem
                 }
             };
@@ -133,7 +138,7 @@ fn is_known_name(names: &[&str], f: &str) -> bool {
 }
 
 /// Returns a problem with a value that the checker of `model` would skip or misread.
-fn shape_problem<'h>(model: &str, operation: &Operation<'h>) -> Option<Problem<'h>> {
+fn shape_problem<'h>(model: &str, operation: &Operation<'h>, writes_collections: bool) -> Option<Problem<'h>> {
     let argument = operation.argument();
     let result = operation.accepted_response();
     let expect = |value: &'h Value, is_valid: bool, shape| (!is_valid).then_some(Problem::Shape(value, shape));
@@ -158,6 +163,12 @@ fn shape_problem<'h>(model: &str, operation: &Operation<'h>) -> Option<Problem<'
         ("counter" | "pn-counter" | "counter-lin", f, _) if f != "read" => {
             expect(argument, update_amount(operation).is_some(), "an integer")
         }
+        // A register returns what was written, so this is a response that wraps the value.
+        (_, "read", Some(result)) if inference::is_register(model) && is_collection(result) => expect(
+            result,
+            writes_collections,
+            "a value like those that were written; name its field with --field result=NAME",
+        ),
         (_, "cas", _) => expect(argument, argument.as_list().is_some_and(|pair| pair.len() == 2), "a pair [old new]"),
         (_, "drain", Some(values)) => expect(values, is_list_or_nil(values), "a list"),
         (_, "acquire" | "release", Some(result)) => {
@@ -173,6 +184,11 @@ fn has_one_kind_of_step(steps: &Value) -> bool {
         |step: &Value, name: &str| matches!(step.as_list(), Some([f, _] | [f, _, _]) if f.as_text() == Some(name));
     let Some(steps) = steps.as_list() else { return false };
     ["r", "w"].into_iter().any(|name| steps.iter().all(|step| is_named(step, name)))
+}
+
+/// Returns whether `value` is a map or a list, other than redis-cli's `(nil)`.
+fn is_collection(value: &Value) -> bool {
+    value.as_map().is_some() || value.as_list().is_some_and(|items| items != [Value::Nil])
 }
 
 fn is_list_or_nil(value: &Value) -> bool {

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use super::Interpretation;
 use super::inference::{self, is_counter_update, returns_value};
-use super::{Interpretation, parse_initial_value};
 use crate::data::transaction_steps;
 use crate::facts::{Facts, UNREAD_WRITES};
-use crate::{Event, History, Kind, Operation, Outcome, Value};
+use crate::{Operation, Outcome, Value};
 
 /// The operations that store their argument.
 const VALUE_WRITES: [&str; 13] =
@@ -94,7 +94,7 @@ fn missing_writes(
     }
 
     // A write with an unknown outcome took effect if a read of a valid history returned something new.
-    let initial = parse_initial_value(interpretation.init).unwrap_or_default();
+    let initial = interpretation.initial_value();
     let initial = if is_counter && initial.is_nil() { Value::Int(0) } else { initial };
     let is_new = |value: &Value| has_value(value) && *value != initial;
     let observes_write = |operation: &Operation<'_>| match operation.outcome() {
@@ -109,22 +109,8 @@ fn missing_writes(
     Some(if writes.next().is_some() { "no write succeeded" } else { "no operation wrote a value" })
 }
 
-/// Returns a warning if the history writes values, but no read of them completed.
-#[doc(hidden)]
-pub fn missing_reads(history: &History) -> Option<&'static str> {
-    let has_read = history.events().any(|event| event.kind == Kind::Ok && returns_value(&event.f));
-    let needs_read = |event: Event<'_>| {
-        returns_value(&event.f)
-            || VALUE_WRITES.contains(&event.f)
-            || matches!(event.f, "delete")
-            || is_counter_update(&event.f)
-    };
-    let mut invocations = history.events().filter(|event| event.kind == Kind::Invoke);
-    (!has_read && invocations.all(needs_read)).then_some("no read completed, so a lost write would go unnoticed")
-}
-
 /// Returns whether `value` holds anything but nil and empty strings.
-pub(super) fn has_value(value: &Value) -> bool {
+fn has_value(value: &Value) -> bool {
     match value {
         Value::Nil => false,
         Value::Text(text) => !text.is_empty(),

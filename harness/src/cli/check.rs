@@ -1,31 +1,27 @@
 //! `netsplit check`: checks a history that was recorded by netsplit or by another tool.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValuesParser;
-use netsplit_checker::formats::{Format, Imported};
-use netsplit_checker::history::compact::HistorySize;
-use netsplit_checker::history::lint;
-use netsplit_checker::judge::{self, Interpretation, JudgeError, Judgement, inference};
+use netsplit_checker::formats::{Format, Reading};
+use netsplit_checker::judge::readings::Readings;
+use netsplit_checker::judge::{self, JudgeError, Judgement, inference};
 use netsplit_checker::linearizable::{Engine, Options, UnknownModel, is_disagreement};
 use netsplit_checker::txn::Model;
-use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
+use netsplit_checker::{Checker, History, Verdict};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::stored::{Label, StoredRun};
-use netsplit_core::judge::{overall_verdict, worst_exit_code};
+use netsplit_core::judge::worst_exit_code;
 use netsplit_core::model;
 use netsplit_core::registry::Registry;
-use netsplit_core::text::format_count;
 use netsplit_input::suggestions::{closest_names, did_you_mean};
-use serde_json::json;
 
 use super::evidence::require_evidence;
 use super::history_source::file_error;
 use super::model_choice::{self, Choice};
-use super::output::{self, print_important, print_info, warn};
-use super::summary::warn_of_omissions;
-use super::{CliError, Result, consistency_model, fast_path, history_source, limits, netsplit_run};
+use super::check_result::CheckResult;
+use super::output::warn;
+use super::{CliError, Result, consistency_model, history_source, limits, netsplit_run};
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
@@ -49,21 +45,23 @@ pub(super) struct Arguments {
     /// from the workload name or the operations.
     #[arg(long)]
     model: Option<String>,
-    /// Initial value of every key, such as `0` or `nil`
-    ///
-    /// If you set a value other than nil, netsplit interprets a read of nil as "result unknown". This matches the
-    /// behavior of Jepsen's Knossos checker.
-    #[arg(long)]
+    /// Initial value of every key, such as `0` or `nil`. With `unknown`, each key starts with the value that is first
+    /// read from it
+    #[arg(long, allow_negative_numbers = true)]
     init: Option<String>,
+    /// How to read a part of the file, such as `key=sku` or `state:lost=info`. Repeat the option for several parts
+    /// [default: inferred from the file]
+    #[arg(long = "field", value_name = "NAME=VALUE")]
+    fields: Vec<Reading>,
     /// Format of the history file [default: detected from the content]
     #[arg(long, value_name = "FORMAT", value_parser = PossibleValuesParser::new(Format::ALL.map(Format::name)))]
     input_format: Option<String>,
     /// Find the strongest consistency model that a register history satisfies
     #[arg(long, conflicts_with = "model")]
     ladder: bool,
-    /// Check every history that is listed in this CSV file. The columns are `file`, `model`, `init`, `format`,
-    /// `expected` and `levels`
-    #[arg(long, conflicts_with_all = ["history", "model", "init", "ladder"])]
+    /// Check every history that is listed in this CSV file. The columns are `file`, `model`, `init`, `fields`,
+    /// `format`, `expected` and `levels`
+    #[arg(long, conflicts_with_all = ["history", "model", "init", "fields", "ladder"])]
     manifest: Option<PathBuf>,
     /// Algorithm to use for checking linearizability
     #[arg(long, value_enum, default_value_t = EngineArg::Own)]
@@ -114,12 +112,8 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8> {
         return super::manifest::check(manifest, options);
     };
     let history_path = history_source::resolve_history_file(input_path);
-    let request = CheckRequest {
-        path: &history_path,
-        init: arguments.init.as_deref(),
-        format: arguments.history_format(),
-        options,
-    };
+    let stated = stated_reading(&arguments.fields, arguments.init.as_deref());
+    let request = CheckRequest { path: &history_path, stated: &stated, format: arguments.history_format(), options };
     with_notes(&history_path, |notes| {
         let exit_code = check_history(arguments, request, registry, notes)?;
         notes.warn_of(history_source::differing_test_result(&history_path, exit_code).filter(|_| !arguments.ladder));
@@ -127,16 +121,28 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     })
 }
 
+/// Combines the settings of `--field` and `--init`.
+pub(super) fn stated_reading(fields: &[Reading], init: Option<&str>) -> Reading {
+    fields.iter().chain([&Reading::of_init(init)]).fold(Reading::default(), |reading, setting| reading.merged(setting))
+}
+
 /// A history file, with the flags that say how to read and check it.
 #[derive(Clone, Copy)]
 pub(super) struct CheckRequest<'a> {
     pub(super) path: &'a Path,
-    pub(super) init: Option<&'a str>,
+    /// The part of the file's reading that the user stated.
+    pub(super) stated: &'a Reading,
     pub(super) format: Option<Format>,
     pub(super) options: Options,
 }
 
-/// The guesses and warnings about one history, each as one line.
+impl<'a> CheckRequest<'a> {
+    pub(super) fn init(self) -> Option<&'a str> {
+        self.stated.init.as_deref()
+    }
+}
+
+/// The remarks and warnings about one history, each as one line.
 #[derive(Default)]
 pub(super) struct Notes(Vec<String>);
 
@@ -170,7 +176,8 @@ fn check_history(
     registry: &Registry,
     notes: &mut Notes,
 ) -> Result<u8> {
-    let CheckRequest { path, init, .. } = request;
+    let path = request.path;
+    let init = request.init();
     if arguments.ladder {
         request.warn_of_engine(notes);
         return super::strongest_model::check(request, notes);
@@ -185,15 +192,10 @@ fn check_history(
         judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
         request.warn_if_unused_by(model, notes);
         notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
-        if guarantee.is_none()
-            && let Some((judgement, size)) = fast_path::try_check(request, model, notes)
-        {
-            return Ok(report_verdict(path, model, &judgement, Untested::default(), size));
-        }
     }
 
-    let imported_history = read_history(request, data_type, notes)?;
-    let history = &imported_history.history;
+    let readings = read_history(request, data_type)?;
+    let history = &readings.first().history;
 
     // A data type or an initial value replaces the checkers of the original run.
     if init.is_none()
@@ -207,95 +209,64 @@ fn check_history(
     match (data_type, guarantee) {
         (Some(model), _) => {
             validate_operations(path, model, history)?;
-            check_and_report(request, &imported_history, model, notes)
+            check_and_report(request, &readings, model, notes)
         }
-        (None, Some(guarantee)) => check_guarantee(request, &imported_history, guarantee, notes),
-        (None, None) => check_inferred_models(request, &imported_history, notes),
+        (None, Some(guarantee)) => check_guarantee(request, &readings, guarantee, notes),
+        (None, None) => check_inferred_models(request, &readings, notes),
     }
 }
 
 /// Checks a history against a model of `netsplit run`, for the data type that its operations suggest.
-fn check_guarantee(
-    request: CheckRequest<'_>,
-    imported_history: &Imported,
-    guarantee: model::Model,
-    notes: &mut Notes,
-) -> Result<u8> {
-    let Some(model) = guarantee.level().and_then(|level| consistency_model::find_model(level, imported_history)) else {
-        return consistency_model::check_final_reads(request, guarantee, imported_history, notes);
+fn check_guarantee(request: CheckRequest<'_>, readings: &Readings, guarantee: model::Model, notes: &mut Notes) -> Result<u8> {
+    let history = &readings.first().history;
+    let Some(model) = guarantee.level().and_then(|level| consistency_model::find_model(level, history)) else {
+        return consistency_model::check_final_reads(request, guarantee, readings, notes);
     };
 
     notes.add(format!("using the model `{model}` for {}, because the operations match it", guarantee.name()));
     request.warn_if_unused_by(&model, notes);
-    validate_format(request.path, imported_history, &model)?;
+    validate_format(request.path, readings, &model)?;
 
-    check_and_report(request, imported_history, &model, notes)
+    check_and_report(request, readings, &model, notes)
 }
 
 /// Checks a history without `--model`, and returns the exit code of the most severe verdict.
-fn check_inferred_models(request: CheckRequest<'_>, imported_history: &Imported, notes: &mut Notes) -> Result<u8> {
-    let CheckRequest { path, init, .. } = request;
-    let history = &imported_history.history;
-    let test_options = model_choice::test_options(path, imported_history.format == Format::JepsenLog);
+fn check_inferred_models(request: CheckRequest<'_>, readings: &Readings, notes: &mut Notes) -> Result<u8> {
+    let path = request.path;
+    let imported = readings.first();
+    let history = &imported.history;
+    let test_options = model_choice::test_options(path, imported.format == Format::JepsenLog);
     let Some(Choice { models, init: logged_init, availability, notes: choice_notes }) =
-        model_choice::choose(path, imported_history, &test_options)
+        model_choice::choose(path, imported, &test_options)
     else {
         return Err(no_model_error(path, history));
     };
     for line in choice_notes {
         notes.add(line);
     }
-    if let (None, Some(logged_init)) = (init, &logged_init) {
+    if let (None, Some(logged_init)) = (request.init(), &logged_init) {
         notes.add(format!("using --init '{logged_init}' because the log requests that"));
     }
-    let request = CheckRequest { init: init.or(logged_init.as_deref()), ..request };
+    let stated = Reading::of_init(logged_init.as_deref()).merged(request.stated);
+    let request = CheckRequest { stated: &stated, ..request };
 
     let mut exit_codes = Vec::new();
     for model in &models {
         request.warn_if_unused_by(model, notes);
-        validate_format(path, imported_history, model)?;
-        validate_operations(path, model, history)?;
-        exit_codes.push(check_and_report(request, imported_history, model, notes)?);
+        validate_format(path, readings, model)?;
+        exit_codes.push(check_and_report(request, readings, model, notes)?);
     }
     if let Some(checker) = availability {
         notes.add("also checking availability because the log requests it; use --model to skip that".to_owned());
-        exit_codes.push(netsplit_run::report(
-            path,
-            checker.name(),
-            checker.check(history),
-            Untested::default(),
-            history,
-        )?);
+        let verdict = checker.check(history);
+        exit_codes.push(netsplit_run::report(path, checker.name(), verdict, Untested::default(), history)?);
     }
     Ok(worst_exit_code(exit_codes.into_iter()))
 }
 
-/// Checks an imported history against `model`, prints the verdict and returns the exit code.
-fn check_and_report(
-    request: CheckRequest<'_>,
-    imported_history: &Imported,
-    model: &str,
-    notes: &mut Notes,
-) -> Result<u8> {
-    let (judgement, untested) = check_imported(request, imported_history, model, notes)?;
-    Ok(report_verdict(request.path, model, &judgement, untested, history_size(&imported_history.history)))
-}
-
-/// Prints the verdict and returns the exit code.
-pub(super) fn report_verdict(
-    path: &Path,
-    model: &str,
-    judgement: &Judgement,
-    untested: Untested,
-    size: HistorySize,
-) -> u8 {
-    print_verdict(model, judgement, &format_size(size));
-    warn_of_omissions(&untested);
-
-    let exit_code = overall_verdict(&judgement.verdict).exit_code();
-    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judgement.verdict, "untested": untested });
-    output::emit_json("verdict", &document);
-    exit_code
+/// Checks a history against `model`, prints the verdict and returns the exit code.
+fn check_and_report(request: CheckRequest<'_>, readings: &Readings, model: &str, notes: &mut Notes) -> Result<u8> {
+    Ok(check_readings(request, readings, model, notes)?.report(request.path, model))
 }
 
 fn no_model_error(path: &Path, history: &History) -> CliError {
@@ -304,9 +275,9 @@ fn no_model_error(path: &Path, history: &History) -> CliError {
         if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
     let message = match inference::unrecognized_operation(history) {
         Some(name) if candidates.is_empty() => format!(
-            "cannot infer the model, because no model has the operation `{:.80}`; rename it, or choose a model \
-             with --model",
-            name.escape_debug().to_string()
+            "cannot infer the model, because no model has the operation `{name:.80}`; explain it as in \
+             --field 'f:{name:.80}=read', or choose a model with --model",
+            name = name.escape_debug().to_string()
         ),
         _ => "cannot infer the model from the operations; choose one with --model".to_owned(),
     };
@@ -330,96 +301,59 @@ pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -
     ))
 }
 
-/// Reads, lints and checks a history file.
+/// Reads and checks a history file.
 pub(super) fn check_file(request: CheckRequest<'_>, model: &str) -> Result<Judgement> {
-    with_notes(request.path, |notes| {
-        let imported_history = read_history(request, Some(model), notes)?;
-        Ok(check_imported(request, &imported_history, model, notes)?.0)
-    })
+    let readings = read_history(request, Some(model))?;
+    // A table of many histories has no room for the notes about each.
+    Ok(check_readings(request, &readings, model, &mut Notes::default())?.verdicts)
 }
 
-/// Checks an imported history against `model`.
-fn check_imported(
+/// Checks every reading of a file against `model`.
+fn check_readings(
     request: CheckRequest<'_>,
-    imported_history: &Imported,
+    readings: &Readings,
     model: &str,
     notes: &mut Notes,
-) -> Result<(Judgement, Untested)> {
-    let CheckRequest { path, init, options, .. } = request;
-    let options = Options { final_from: imported_history.final_from, ..options };
-    let interpretation = Interpretation::new(model, init, &imported_history.history);
-    let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
-    let verdicts = judgement.proven.values_mut().chain([&mut judgement.verdict]);
-    let untested = require_evidence(&interpretation, verdicts);
-    notes.warn_of(interpretation.assumptions(&judgement.verdict, options));
-    drop(interpretation);
+) -> Result<CheckResult<Judgement>> {
+    let mut result = CheckResult::decide(request, readings, model, notes, |interpretation| {
+        let mut judgement = interpretation.judge(request.options).map_err(|error| model_usage_error(&error))?;
+        if let (true, Verdict::Unknown(cause)) = (is_disagreement(&judgement.verdict), &judgement.verdict) {
+            return Err(CliError::internal(format!(
+                "{}: {cause}; this is a bug in netsplit, so please report it with this history",
+                request.path.display()
+            )));
+        }
+        let verdicts = judgement.proven.values_mut().chain([&mut judgement.verdict]);
+        let untested = require_evidence(interpretation, verdicts);
+        Ok((judgement, untested))
+    })?;
 
-    let is_valid = |history: &History| {
-        judge::judge(model, init, history, options)
-            .is_ok_and(|judgement| matches!(judgement.verdict, Verdict::Valid { .. }))
-    };
-    // In a history that is ordered by timestamps, clock skew can look like a violation. The verdict is inconclusive if
-    // adjusting the clocks makes the history valid.
-    if imported_history.by_time
-        && judgement.verdict.is_invalid()
-        && let Some(reason) = judge::clocks::explain_by_clock_skew(&imported_history.history, is_valid)
-    {
-        judgement.verdict = Verdict::Unknown(Cause::Undecided(reason));
-    }
-    for levels in [&mut judgement.levels, &mut judgement.proven] {
+    let Judgement { levels, proven, .. } = &mut result.verdicts;
+    for levels in [levels, proven] {
         levels.retain(|level, _| {
-            imported_history.real_time || !Model::from_name(level).is_some_and(Model::respects_real_time)
+            readings.first().real_time || !Model::from_name(level).is_some_and(Model::respects_real_time)
         });
     }
-    if let (true, Verdict::Unknown(cause)) = (is_disagreement(&judgement.verdict), &judgement.verdict) {
-        return Err(CliError::internal(format!(
-            "{}: {cause}; this is a bug in netsplit, so please report it with this history",
-            path.display()
-        )));
-    }
-    let is_pass = judgement.verdict == Verdict::VALID;
-    Ok((judgement, if is_pass { untested } else { Untested::default() }))
+    Ok(result)
 }
 
-/// Reads and lints a history file.
+/// Reads a history file.
 ///
 /// Fails if the model requires matched invocations and completions, or real-time order, and the history lacks them.
-pub(super) fn read_history(request: CheckRequest<'_>, model: Option<&str>, notes: &mut Notes) -> Result<Imported> {
-    let CheckRequest { path, format, .. } = request;
-    let mut imported_history =
-        limits::read(history_source::open(path)?, format).map_err(|error| match error.conversion_script() {
-            Some(script) => {
-                let base_error = file_error(path, error.to_string().trim_end_matches(&script).trim_end());
-                CliError { message: format!("{}\n{script}", base_error.message), ..base_error }
-            }
-            None => file_error(path, error),
-        })?;
-    if netsplit_run::find_capsule(path).is_none() && Label::read(&imported_history.history).is_none() {
-        imported_history.interpret_as_third_party();
-    }
-    let lint_report = imported_history.lint();
+pub(super) fn read_history(request: CheckRequest<'_>, model: Option<&str>) -> Result<Readings> {
+    let readings = history_source::read(request)?;
     if let Some(model) = model {
-        validate_format(path, &imported_history, model)?;
+        validate_format(request.path, &readings, model)?;
     }
-    let needs_pairs = model.is_none_or(judge::requires_paired_events);
-    let error = if needs_pairs {
-        lint_report.errors.first().cloned()
-    } else {
-        lint::first_mismatched_completion(&imported_history.history)
-    };
-    if let Some(error) = error {
-        return Err(file_error(path, format!("malformed history: {error}")));
+    match readings.first().find_defect(model.is_none_or(judge::requires_paired_events)) {
+        Some(defect) => Err(file_error(request.path, defect)),
+        None => Ok(readings),
     }
-    notes.warn_of(&imported_history.warnings);
-    notes.warn_of(judge::missing_reads(&imported_history.history));
-    // The same irregularity usually recurs throughout a file.
-    notes.warn_of(lint_report.warnings.first());
-    Ok(imported_history)
 }
 
 /// Returns an error if the model depends on real time but the history's format has no timestamps.
-fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Result<()> {
-    if imported_history.real_time || !judge::needs_real_time(model) {
+fn validate_format(path: &Path, readings: &Readings, model: &str) -> Result<()> {
+    if readings.first().real_time || !judge::needs_real_time(model) {
         return Ok(());
     }
     let message = format!(
@@ -447,51 +381,4 @@ pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
         }
         JudgeError::Model(UnknownModel::Initial { .. }) => error.to_string(),
     })
-}
-
-/// The maximum number of violations to print without `--verbose`.
-const MAX_PRINTED_VIOLATIONS: usize = 5;
-
-fn print_verdict(model: &str, judgement: &Judgement, size_text: &str) {
-    match &judgement.verdict {
-        Verdict::Valid { vacuous: None } => print_info(&format!("valid: {model} ({size_text})")),
-        Verdict::Valid { vacuous: Some(reason) } => {
-            print_info(&format!("inconclusive: {model}: the history is vacuous because {reason} ({size_text})"));
-        }
-        Verdict::Unknown(cause) => print_info(&format!("inconclusive: {model}: {cause} ({size_text})")),
-        Verdict::Invalid(violations) => {
-            print_important(&format!("invalid: violates {model} ({size_text})"));
-            let limit = if output::is_verbose() { violations.len() } else { MAX_PRINTED_VIOLATIONS };
-            violations.iter().take(limit).for_each(super::print_evidence);
-            if violations.len() > limit {
-                print_important(&format!(
-                    "  and {} more violations; use --verbose to list them all",
-                    violations.len() - limit
-                ));
-            }
-        }
-    }
-    let strongest_levels = judge::strongest_levels(&judgement.proven);
-    if !strongest_levels.is_empty() {
-        print_info(&format!("strongest level that still holds: {}", strongest_levels.join(", ")));
-    }
-}
-
-/// Counts the operations, processes and keys in a history.
-pub(super) fn history_size(history: &History) -> HistorySize {
-    let (mut operations, mut processes, mut keys) = (0_u64, BTreeSet::new(), BTreeSet::new());
-    for event in &history.events {
-        if let Actor::Process(process) = event.process {
-            operations += u64::from(event.kind == Kind::Invoke);
-            processes.insert(process);
-            keys.insert(&event.key);
-        }
-    }
-    HistorySize { operations, processes: processes.len(), keys: keys.len() }
-}
-
-fn format_size(size: HistorySize) -> String {
-    let processes = if size.processes == 1 { "1 process".to_owned() } else { format!("{} processes", size.processes) };
-    let keys_suffix = if size.keys > 1 { format!(" on {} keys", size.keys) } else { String::new() };
-    format!("{} by {processes}{keys_suffix}", format_count(size.operations, "operation"))
 }

@@ -2,14 +2,14 @@
 //! consistency model, so the data type has to come from the operations.
 
 use netsplit_checker::facts::{Facts, Schema};
-use netsplit_checker::formats::Imported;
+use netsplit_checker::judge::readings::{Readings, Verdicts};
 use netsplit_checker::judge::{self, Interpretation, inference};
 use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::registers::eventual::Eventual;
 use netsplit_checker::registers::timeline::Timeline;
 use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Cause, Checker, Verdict, divergence, linearizable};
+use netsplit_checker::{Cause, Checker, History, Verdict, divergence, linearizable};
 use netsplit_core::judge::assessment::{Assessment, Counts};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::model::{self, Model};
@@ -18,9 +18,10 @@ use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::check::{CheckRequest, Notes, model_usage_error};
+use super::check_result::CheckResult;
 use super::evidence::decide_imported;
 use super::summary::print_rows;
-use super::{Result, history_source, netsplit_run};
+use super::{Result, history_source};
 
 /// The data type of the weaker consistency models.
 const REGISTER: &str = "cas-register";
@@ -29,8 +30,7 @@ const REGISTER: &str = "cas-register";
 const DATA_TYPES: [&str; 5] = [REGISTER, "set-full", "counter", "list-append", "rw-register"];
 
 /// Returns the name under which `netsplit list models` has `level` for the operations of the history, if it has one.
-pub(super) fn find_model(level: Level, imported: &Imported) -> Option<String> {
-    let history = &imported.history;
+pub(super) fn find_model(level: Level, history: &History) -> Option<String> {
     let mut data_types = inference::infer_model(history).into_iter().chain(inference::matching_models(history));
 
     data_types.find_map(|data_type| {
@@ -53,10 +53,12 @@ pub(super) fn find_model(level: Level, imported: &Imported) -> Option<String> {
 pub(super) fn check_final_reads(
     request: CheckRequest<'_>,
     model: Model,
-    imported: &Imported,
+    readings: &Readings,
     notes: &mut Notes,
 ) -> Result<u8> {
-    let CheckRequest { path, init, .. } = request;
+    let path = request.path;
+    let init = request.init();
+    let imported = readings.first();
     let error =
         |reason: &str| history_source::file_error(path, format!("cannot check for {}, because {reason}", model.name()));
 
@@ -81,34 +83,54 @@ pub(super) fn check_final_reads(
             "no read is marked as final; add `final?` to the reads that follow the last fault and write",
         ));
     };
+    request.configure(checker_for(model, data_type, &Schema::new(None, None), final_from).as_mut_slice(), notes);
 
-    let interpretation = Interpretation::new(data_type, init, history);
-    if let Some(reason) = interpretation.unreadable_operation() {
-        return netsplit_run::report(
-            path,
-            model.word(),
-            Verdict::Unknown(Cause::Undecided(reason)),
-            Untested::default(),
-            history,
-        );
+    let result = CheckResult::decide(request, readings, data_type, notes, |interpretation| {
+        Ok(check_interpretation(request, model, data_type, interpretation))
+    })?;
+    let FinalReads { verdict, lost_writes } = result.verdicts.clone();
+    let lost_writes = lost_writes.filter(|_| !matches!(verdict, Verdict::Unknown(_)));
+    let exit_code = CheckResult::from_other(result, verdict.into()).report(path, model.word());
+
+    print_rows(&Vec::from_iter(lost_writes.map(|text| ("Lost writes".to_owned(), text))));
+    Ok(exit_code)
+}
+
+/// The verdict on the final reads, and the description of the lost writes.
+#[derive(Clone)]
+struct FinalReads {
+    verdict: Verdict,
+    lost_writes: Option<String>,
+}
+
+impl Verdicts for FinalReads {
+    fn verdicts_mut(&mut self) -> Vec<&mut Verdict> {
+        vec![&mut self.verdict]
     }
+}
+
+fn check_interpretation(
+    request: CheckRequest<'_>,
+    model: Model,
+    data_type: &str,
+    interpretation: &Interpretation<'_>,
+) -> (FinalReads, Untested) {
+    if let Some(reason) = interpretation.unreadable_operation() {
+        let verdict = Verdict::Unknown(Cause::Undecided(reason));
+        return (FinalReads { verdict, lost_writes: None }, Untested::default());
+    }
+    let final_from = interpretation.final_from().unwrap_or(u64::MAX);
     let facts = interpretation.facts(Some(final_from));
     let mut checker = checker_for(model, data_type, &facts.schema, final_from);
-    request.configure(checker.as_mut_slice(), notes);
+    request.configure(checker.as_mut_slice(), &mut Notes::default());
 
     let mut verdict = catch_panic(|| match &checker {
         Some(checker) => checker.check(facts.history),
         None if model == Model::Durable => facts.reject_losses(|_| true, &mut Vec::new()),
         None => divergence::check(&facts),
     });
-    let untested = decide_imported(&interpretation, &facts, model, &mut verdict);
-    let exit_code = netsplit_run::report(path, model.word(), verdict, untested, facts.history)?;
-
-    print_lost_writes(&facts);
-    if data_type == "counter" && init.is_none() && facts.losses().hidden > 0 {
-        notes.warn_of(["assuming that every counter starts at 0; otherwise, pass its first value with --init"]);
-    }
-    Ok(exit_code)
+    let untested = decide_imported(interpretation, &facts, model, &mut verdict);
+    (FinalReads { verdict, lost_writes: Some(describe_losses(&facts)) }, untested)
 }
 
 /// Returns the checker that `netsplit run` uses for `model`. Durability and transactions need only the facts.
@@ -127,9 +149,9 @@ fn checker_for(model: Model, data_type: &str, schema: &Schema, settled_from: u64
     })
 }
 
-fn print_lost_writes(facts: &Facts<'_>) {
+fn describe_losses(facts: &Facts<'_>) -> String {
     let counts = Counts::new(facts, false);
     let mut assessment = Assessment::default();
     assessment.counts = Some(counts.clone());
-    print_rows(&[("Lost writes".to_owned(), describe_lost_writes(&assessment, &counts))]);
+    describe_lost_writes(&assessment, &counts)
 }

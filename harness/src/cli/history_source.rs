@@ -1,14 +1,17 @@
-//! Locates and opens the history to check: a file, standard input, or a run directory from netsplit, Jepsen or
+//! Locates and reads the history to check: a file, standard input, or a run directory from netsplit, Jepsen or
 //! Maelstrom.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use netsplit_checker::formats::TestResult;
+use netsplit_checker::formats::{FormatError, Imported, Reading, Records, Source, TestResult};
+use netsplit_checker::judge::readings::Readings;
 use netsplit_core::capsule::resolve_latest;
+use netsplit_core::judge::stored::LABEL_ACTOR;
 
-use super::{CliError, Result};
+use super::check::CheckRequest;
+use super::{CliError, Result, limits, netsplit_run};
 
 /// The names that a history has in a run directory, in order of preference.
 const HISTORY_FILES: [&str; 6] =
@@ -77,8 +80,29 @@ pub(super) fn file_error(path: &Path, reason: impl std::fmt::Display) -> CliErro
     CliError::usage(format!("{}: {reason}", display_path(path)))
 }
 
+/// Reads the file of `request`. The history of a netsplit run is taken literally, unless the user says how to read it.
+pub(super) fn read(request: CheckRequest<'_>) -> Result<Readings> {
+    let CheckRequest { path, stated, format, .. } = request;
+    let records = Records::parse(open(path)?, format, limits::for_reading()).map_err(|error| format_error(path, &error))?;
+
+    let is_own_run = netsplit_run::find_capsule(path).is_some() || records.last_text("process") == Some(LABEL_ACTOR);
+    if is_own_run
+        && *stated == Reading::of_init(request.init())
+        && let Some(imported) = Imported::literal(&records)
+    {
+        return Ok(imported.into());
+    }
+    Readings::new(Source::new(records, stated.clone())).map_err(|error| format_error(path, &error))
+}
+
+fn format_error(path: &Path, error: &FormatError) -> CliError {
+    let Some(script) = error.conversion_script() else { return file_error(path, error) };
+    let base_error = file_error(path, error.to_string().trim_end_matches(&script).trim_end());
+    CliError { message: format!("{}\n{script}", base_error.message), ..base_error }
+}
+
 /// Opens the file, or standard input for `-`.
-pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>> {
+fn open(path: &Path) -> Result<Box<dyn BufRead>> {
     if path == Path::new(STANDARD_INPUT) {
         return Ok(Box::new(io::stdin().lock()));
     }

@@ -1,12 +1,11 @@
 //! Resource limits for `netsplit check`. The default memory limit depends on the memory available on this machine.
 
 use std::fs;
-use std::io::BufRead;
 use std::sync::OnceLock;
 use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
-use netsplit_checker::formats::{self, DecompressionLimits, Format, FormatError, Imported};
+use netsplit_checker::formats;
 
 /// Limits on reading and checking a history. Exceeding a limit is reported by name, and never produces a valid verdict.
 #[derive(clap::Args, Clone, Copy, Debug)]
@@ -27,7 +26,7 @@ pub(super) struct Arguments {
     #[arg(long = "max-depth", value_name = "LEVELS", default_value_t = 128, value_parser = RangedU64ValueParser::<usize>::new().range(..=MAX_DEPTH))]
     depth: usize,
     /// Maximum ratio of uncompressed to compressed size for a gzip file
-    #[arg(long = "max-ratio", value_name = "RATIO", default_value_t = DecompressionLimits::default().most_times)]
+    #[arg(long = "max-ratio", value_name = "RATIO", default_value_t = formats::Limits::default().compression_ratio)]
     ratio: u64,
 }
 
@@ -49,25 +48,20 @@ impl Arguments {
         netsplit_checker::Limits { time: self.time, bytes: max_search_bytes, ..defaults }
     }
 
-    fn read_limits(self) -> (formats::Limits, DecompressionLimits) {
-        let limits = formats::Limits {
+    fn read_limits(self) -> formats::Limits {
+        formats::Limits {
             record_bytes: usize::try_from(self.line).unwrap_or(usize::MAX),
             depth: self.depth,
             memory_bytes: self.memory.unwrap_or_else(default_memory_limit),
-        };
-        (limits, DecompressionLimits { most_times: self.ratio, ..DecompressionLimits::default() })
+            compression_ratio: self.ratio,
+            ..formats::Limits::default()
+        }
     }
 }
 
 /// Returns the limits for the next read. The default memory limit depends on the memory that is available now.
-pub(super) fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
-    CONFIGURED_LIMITS.get().map_or_else(Default::default, |arguments| arguments.read_limits())
-}
-
-/// Calls [`formats::read`] with the configured limits.
-pub(super) fn read(reader: impl BufRead, format: Option<Format>) -> Result<Imported, FormatError> {
-    let (limits, decompression_limits) = configured_read_limits();
-    formats::read_with_decompression_limits(reader, format, limits, decompression_limits)
+pub(super) fn for_reading() -> formats::Limits {
+    CONFIGURED_LIMITS.get().map_or_default(|arguments| arguments.read_limits())
 }
 
 /// Returns the default memory limit for a parsed history, in bytes. The rest of the available memory is left for the

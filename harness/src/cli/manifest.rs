@@ -9,14 +9,15 @@ use std::path::{Component, Path};
 
 use csv::{ReaderBuilder, StringRecord, Trim};
 use netsplit_checker::Verdict;
-use netsplit_checker::judge::{self, JudgeError, Judgement};
-use netsplit_checker::linearizable::{Options, UnknownModel};
+use netsplit_checker::formats::Reading;
+use netsplit_checker::judge::{self, Judgement};
+use netsplit_checker::linearizable::Options;
 use netsplit_checker::txn::Model;
 use netsplit_input::untrusted;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::check::{CheckRequest, check_file, model_usage_error};
+use super::check::{CheckRequest, check_file, model_usage_error, stated_reading};
 use super::output::{self, print_info, print_verbatim};
 use super::{CliError, Result};
 
@@ -29,6 +30,9 @@ struct ManifestRow {
     /// The initial value of every key. Empty if there is none.
     #[serde(default)]
     init: String,
+    /// The settings of `--field`, separated by semicolons.
+    #[serde(default)]
+    fields: String,
     #[serde(default)]
     format: String,
     /// The expected verdict: `ok`, `invalid` or `unknown`.
@@ -43,7 +47,6 @@ enum RowOutcome {
     Agrees,
     Disagrees,
     NotScored,
-    NotSupported,
 }
 
 /// The allowed values of the `expected` column, as returned by [`verdict_name`].
@@ -70,7 +73,7 @@ pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8> {
         }
     }
     let dir = manifest_path.parent().unwrap_or(Path::new("."));
-    let mut outcome_counts = [0_usize; 4];
+    let mut outcome_counts = [0_usize; 3];
     for (index, row) in rows.iter().enumerate() {
         let mut row: ManifestRow = row.deserialize(Some(&columns)).map_err(|error| manifest_error(&error))?;
         for label in [&mut row.model, &mut row.format, &mut row.expected] {
@@ -93,17 +96,16 @@ pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8> {
             RowOutcome::Agrees => "agree",
             RowOutcome::Disagrees => "DISAGREE",
             RowOutcome::NotScored => "not scored",
-            RowOutcome::NotSupported => "not supported",
         };
         outcome_counts[outcome as usize] += 1;
         let (model, file) = (row.model.escape_debug().to_string(), row.file.escape_debug());
         print_verbatim(&format!("{label:<14} {model:<28} {description:<34} {file}"));
         output::emit_json("row", &json!({ "file": row.file, "model": row.model, "ended": label, "told": description }));
     }
-    let [agree_count, disagree_count, unscored_count, unsupported_count] = outcome_counts;
+    let [agree_count, disagree_count, unscored_count] = outcome_counts;
     print_info("");
     print_info(&format!(
-        "{} histories: {agree_count} agree, {disagree_count} disagree, {unscored_count} not scored, {unsupported_count} with an unsupported model",
+        "{} histories: {agree_count} agree, {disagree_count} disagree, {unscored_count} not scored",
         outcome_counts.iter().sum::<usize>()
     ));
     match (disagree_count, agree_count) {
@@ -133,9 +135,6 @@ fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
 
 /// Checks one row. Returns the outcome and a description of the actual and expected verdicts.
 fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutcome, String)> {
-    if matches!(judge::validate_model(&row.model, None), Err(JudgeError::Model(UnknownModel::Name(_)))) {
-        return Ok((RowOutcome::NotSupported, format!("expected {}", row.expected)));
-    }
     if !VERDICT_NAMES.contains(&row.expected.as_str()) {
         let expected = untrusted::sanitize(&row.expected, 80);
         return Err(CliError::usage(format!(
@@ -145,13 +144,14 @@ fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutc
     }
     let file = dir.join(&row.file);
     let init = Some(row.init.as_str()).filter(|init| !init.is_empty());
-    judge::validate_model(&row.model, init).map_err(|error| model_usage_error(&error))?;
+    let stated = stated_reading(&parse_fields(&row.fields)?, init);
+    judge::validate_model(&row.model, stated.init.as_deref()).map_err(|error| model_usage_error(&error))?;
     let format = (!row.format.is_empty()).then(|| row.format.parse()).transpose().map_err(CliError::usage)?;
     // Reading a named pipe could block forever.
     if file.exists() && !file.is_file() {
         return Err(CliError::in_file(&file, "not a regular file"));
     }
-    let check_model = |model: &str| check_file(CheckRequest { path: &file, init, format, options }, model);
+    let check_model = |model: &str| check_file(CheckRequest { path: &file, stated: &stated, format, options }, model);
     let judgement = match check_model(&row.model) {
         Ok(judgement) => with_extra_levels(judgement, row, check_model)?,
         // A malformed history counts as a disagreement. A missing file is an error in the manifest.
@@ -173,6 +173,13 @@ fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutc
         _ => RowOutcome::Disagrees,
     };
     Ok((outcome, description))
+}
+
+fn parse_fields(fields: &str) -> Result<Vec<Reading>> {
+    let parse = |setting: &str| {
+        setting.parse().map_err(|reason| CliError::usage(format!("`{}`: {reason}", untrusted::sanitize(setting, 80))))
+    };
+    fields.split(';').map(str::trim).filter(|setting| !setting.is_empty()).map(parse).collect()
 }
 
 /// Checks the additional isolation levels that the row lists, beyond those covered by its model, and adds their

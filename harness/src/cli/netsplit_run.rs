@@ -1,7 +1,6 @@
 //! Implements `netsplit check` for a history that netsplit recorded. The capsule next to the history, or else
 //! the history's label, determines which checkers to use.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::judge::Judgement;
@@ -16,7 +15,8 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 use netsplit_report::assessment_text;
 
-use super::check::{CheckRequest, Notes, history_size, report_verdict};
+use super::check::{CheckRequest, Notes};
+use super::check_result::CheckResult;
 use super::summary::print_rows;
 use super::{CliError, Result, print_info};
 
@@ -72,6 +72,5 @@ pub(super) fn report(
         return Err(CliError::internal(format!("{}: {DISAGREEMENT} with this history", path.display())));
     }
 
-    let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
-    Ok(report_verdict(path, checker, &judgement, untested, history_size(history)))
+    Ok(CheckResult::new(Judgement::from(verdict), untested, history).report(path, checker))
 }

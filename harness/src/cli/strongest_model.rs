@@ -1,15 +1,16 @@
 //! `netsplit check --ladder`: prints a table of the consistency models that a register history satisfies, and names the
 //! strongest.
 
-use netsplit_checker::judge::{self, Interpretation};
-use netsplit_checker::linearizable::Options;
-use netsplit_checker::registers::hierarchy::{ModelVerdict, ModelVerdicts};
-use netsplit_checker::{Cause, Verdict};
+use netsplit_checker::Verdict;
+use netsplit_checker::judge;
+use netsplit_checker::registers::hierarchy::ModelVerdict;
 use netsplit_core::judge::overall_verdict;
 use serde_json::json;
 
 use super::Result;
 use super::check::{CheckRequest, Notes, model_usage_error, read_history, validate_operations};
+use super::check_result::CheckResult;
+use super::evidence::require_evidence;
 use super::output::{self, print_info};
 
 /// The data type that every consistency model in the table applies to.
@@ -20,22 +21,17 @@ const DATA_MODEL: &str = "register";
 /// Returns exit code 2 if a model above the strongest proven model is undecided, 1 if every model is violated, and 0
 /// otherwise.
 pub(super) fn check(request: CheckRequest<'_>, notes: &mut Notes) -> Result<u8> {
-    let CheckRequest { path, init, options, .. } = request;
-    let initial_value = judge::parse_initial_value(init).map_err(|error| model_usage_error(&error))?;
-    let history = read_history(request, Some(DATA_MODEL), notes)?.history;
-    validate_operations(path, DATA_MODEL, &history)?;
+    let path = request.path;
+    judge::validate_model(DATA_MODEL, request.init()).map_err(|error| model_usage_error(&error))?;
+    let readings = read_history(request, Some(DATA_MODEL))?;
+    validate_operations(path, DATA_MODEL, &readings.first().history)?;
 
-    let interpretation = Interpretation::new(DATA_MODEL, init, &history);
-    let mut model_results = ModelVerdicts::from_history(interpretation.history(), &initial_value, &options.limits);
-    if let Some(reason) = interpretation.unreadable_operation() {
-        for model_result in &mut model_results.rungs {
-            model_result.verdict = Verdict::Unknown(Cause::Undecided(reason.clone()));
-            model_result.follows_from = None;
-        }
-    }
-    let verdicts = model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict);
-    let untested = super::evidence::require_evidence(&interpretation, verdicts);
-    notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));
+    let result = CheckResult::decide(request, &readings, DATA_MODEL, notes, |interpretation| {
+        let mut ladder = interpretation.ladder(&request.options.limits);
+        let untested = require_evidence(interpretation, ladder.rungs.iter_mut().map(|rung| &mut rung.verdict));
+        Ok((ladder, untested))
+    })?;
+    let CheckResult { verdicts: model_results, untested, .. } = result;
 
     for model_result in &model_results.rungs {
         let (verdict_name, reason) = (verdict_json_name(&model_result.verdict), explain_verdict(model_result));
@@ -78,7 +74,7 @@ fn explain_verdict(model_result: &ModelVerdict) -> String {
         Verdict::Invalid(violations) => violations.first().map_or_default(|violation| violation.summary.clone()),
     };
     match &model_result.follows_from {
-        Some(implying_model) if !matches!(model_result.verdict, Verdict::Valid { vacuous: Some(_) }) => {
+        Some(implying_model) if model_result.verdict == Verdict::VALID || model_result.verdict.is_invalid() => {
             format!(
                 "because {implying_model} {}",
                 if model_result.verdict.is_invalid() { "is violated" } else { "holds" }

@@ -78,7 +78,7 @@ impl<'r> Run<'r> {
 
     /// Runs the checkers that decide the verdict. If the history is malformed, the only result is the lint error.
     pub(crate) fn check(&self) -> Checked {
-        match lint::lint_native(self.history).errors.first() {
+        match lint::first_irregularity(self.history) {
             Some(finding) => {
                 let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
                 Checked { verdicts: vec![CheckerResult { checker: "lint".into(), verdict }], findings: Vec::new() }

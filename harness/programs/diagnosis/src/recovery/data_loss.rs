@@ -178,7 +178,7 @@ mod tests {
             }
             script.read(30, (1..20).filter(|second| *second != lost_second));
             let history = forget_recent_operations(&script.history, Duration::from_secs(5), &[]);
-            assert_eq!(lint::lint_native(&history).errors, []);
+            assert_eq!(lint::first_irregularity(&history), None);
             let is_excused = fault == "power-loss" && (10..=14).contains(&lost_second);
             let verdict = SetFull { linearizable: true, settled_from: None }.check(&history);
             assert_eq!(verdict.is_invalid(), !is_excused, "{fault}, second {lost_second}");

@@ -1,0 +1,67 @@
+//! Collects the distinct words of a field, and the operations on which each word appears.
+
+use std::collections::BTreeMap;
+
+use super::responses::Responses;
+use super::settings::{ANY_WORD, word_of};
+use super::table::Table;
+use crate::Value;
+use crate::records::{Code, Field};
+use crate::vocabulary::operations::Class;
+
+/// The number of words that a question lists. More words are answered together.
+const MAX_LISTED_WORDS: usize = 3;
+
+/// A word of a field, and where it appears. An empty cell is the word nil.
+pub(super) struct Word {
+    pub(super) code: Code,
+    pub(super) value: Value,
+    pub(super) reads: usize,
+    pub(super) updates: usize,
+    pub(super) conditional_writes: usize,
+    /// Whether a read with this word returned data, which shows that the word does not mark a failure.
+    pub(super) has_data: bool,
+}
+
+/// Returns the words that `field` has in `rows`, in a fixed order. Returns `None` if there are more than `max_words`.
+pub(super) fn find_words(
+    field: &Field,
+    rows: impl Iterator<Item = usize>,
+    table: &Table<'_>,
+    responses: &Responses<'_, '_>,
+    max_words: usize,
+) -> Option<Vec<Word>> {
+    let mut words: BTreeMap<Code, Word> = BTreeMap::new();
+    for row in rows {
+        let code = field.code(row);
+        let word = words.entry(code).or_insert_with(|| {
+            let value = field.value(row).into_owned();
+            Word { code, value, reads: 0, updates: 0, conditional_writes: 0, has_data: false }
+        });
+
+        let class = table.class(row);
+        word.reads += usize::from(class == Class::Read);
+        word.updates += usize::from(class != Class::Read);
+        word.conditional_writes += usize::from(class == Class::ConditionalWrite);
+        word.has_data = word.has_data || responses.returns_data(row);
+        if words.len() > max_words {
+            return None;
+        }
+    }
+    Some(words.into_values().collect())
+}
+
+impl Word {
+    pub(super) fn text(&self) -> String {
+        word_of(&self.value).into_owned()
+    }
+}
+
+/// Returns the words that a setting needs to cover `words`.
+pub(super) fn to_setting_words(words: &[&Word]) -> Vec<String> {
+    if words.len() > MAX_LISTED_WORDS {
+        vec![ANY_WORD.to_owned()]
+    } else {
+        words.iter().map(|word| word.text()).collect()
+    }
+}
