@@ -12,19 +12,33 @@
 //! process returns a write older than one that it must include. The order starts with the initial value, preserves each
 //! process's write order, and places each compare-and-set after the write that it replaced. As in causal memory,
 //! different processes may use different orders, so causal memory implies every guarantee.
+//!
+//! The checker first sorts the writes by the constraints that all processes share ([`order`]). That order shows which
+//! processes could have a violation, and how far back it could reach ([`ranks`]). For each of them, the checker lists
+//! the required writes ([`view`]) and sorts again. A process costs time in proportion to the part of the history
+//! between its oldest suspect value and its last read. The total is linear unless many processes each reach far back.
 
+mod evidence;
+mod links;
 mod order;
+mod ranks;
+mod scratch;
 #[cfg(test)]
 mod tests;
 mod view;
 
 use crate::limits::{Budget, Limits};
-use crate::registers::access::Access;
 use crate::registers::happens_before::decode_with_sources;
-use crate::{Checker, Evidence, History, Value, Verdict, sort};
+use crate::{Cause, Checker, History, Value, Verdict};
 
-use order::{Edge, EdgeReason};
-use view::{Sessions, Violation};
+use evidence::Explanation;
+use links::Links;
+use order::{Constraints, Edge, Sorter};
+use ranks::Ranks;
+use view::View;
+
+/// An estimate of the size of the checker's tables for each access, in bytes.
+const BYTES_PER_ACCESS: usize = 320;
 
 /// A session guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,6 +71,11 @@ impl Guarantee {
             Guarantee::WritesFollowReads => "writes-follow-reads",
         }
     }
+
+    /// Returns whether requirements come from the past of the writers that a process observed, instead of its own past.
+    fn concerns_writers(self) -> bool {
+        matches!(self, Guarantee::MonotonicWrites | Guarantee::WritesFollowReads)
+    }
 }
 
 /// A checker for one session guarantee on registers. All keys are checked together.
@@ -66,7 +85,7 @@ pub struct Session {
     pub guarantee: Guarantee,
     /// The initial value of every key.
     pub initial: Value,
-    /// The resource limits. Each comparison of two versions counts as one state.
+    /// The resource limits. Each write that the process being checked must include counts as one state.
     pub limits: Limits,
 }
 
@@ -85,105 +104,46 @@ impl Checker for Session {
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
         let (accesses, sources) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
-        let sessions = Sessions::new(&accesses, &sources, self.guarantee);
-        sessions
-            .check(&budget)
-            .unwrap_or_else(|violation| Verdict::Invalid(vec![self.build_evidence(&violation, &accesses)]))
+        try_verdict!(budget.check_memory(accesses.len() * BYTES_PER_ACCESS));
+        try_verdict!(check_processes(&Links::new(&accesses, &sources, self.guarantee), &budget))
     }
 }
 
-impl Session {
-    fn build_evidence(&self, violation: &Violation, accesses: &[Access<'_>]) -> Evidence {
-        let (read, summary, mut steps) = match violation {
-            Violation::ReadInitialValue { read, requirement } => {
-                let observation = format!("#{} returned the initial value", accesses[*read].index);
-                let summary = format!(
-                    "{observation}, although process {} must see #{}",
-                    accesses[*read].process, accesses[requirement.write].index
-                );
-                (*read, summary, vec![self.explain_requirement(*read, *requirement, accesses)])
-            }
-            Violation::Cycle(cycle) => {
-                let reads = cycle.iter().filter_map(|edge| match edge.reason {
-                    EdgeReason::ObservedByRead { read, .. } => Some(read),
-                    _ => None,
-                });
-                // If no edge comes from a read, the cycle consists only of writes, so a write is the culprit.
-                let read = reads.max().unwrap_or(cycle[0].to);
-                let values: Vec<String> = cycle.iter().map(|edge| format_write(&accesses[edge.from])).collect();
-                let summary = match values.len() {
-                    1 => format!("{} must precede itself", values[0]),
-                    _ => format!(
-                        "{} must each precede the other, given the reads of process {}",
-                        values.join(" and "),
-                        accesses[read].process
-                    ),
-                };
-                (read, summary, cycle.iter().map(|edge| self.explain_edge(edge, accesses)).collect())
-            }
-        };
-        let operations = sort::unique(violation.operations());
-        steps.splice(0..0, operations.iter().map(|&position| accesses[position].describe()));
-        let anomaly = format!("not-{}", self.guarantee.name());
-        let indices = operations.iter().map(|&position| accesses[position].index);
-        Evidence {
-            summary,
-            steps,
-            culprit: Some(accesses[read].index),
-            ..Evidence::new(&anomaly, accesses[read].key, indices)
-        }
-    }
+/// Checks each process in turn. The error is the verdict for the first violation or exceeded limit.
+fn check_processes(links: &Links<'_, '_>, budget: &Budget) -> Result<Verdict, Verdict> {
+    let mut sorter = Sorter::new(links);
+    let writes = (0..links.len()).filter(|&access| links.is_write(access));
+    let order = sorter.sort(Constraints { links, view: None }, writes).map_err(|cycle| cycle_verdict(links, cycle))?;
+    let ranks = Ranks::new(links, &order);
 
-    /// Explains why a read must include a write.
-    fn explain_requirement(&self, read: usize, requirement: view::RequiredWrite, accesses: &[Access<'_>]) -> String {
-        let label = |position: usize| format!("#{}", accesses[position].index);
-        let (read, cause_label, write) = (label(read), label(requirement.caused_by), label(requirement.write));
-        let observation = if cause_label == read {
-            format!("{read} returned")
-        } else {
-            format!("{cause_label}, which precedes {read}, returned")
-        };
-        let reason = match (self.guarantee, requirement.implied_by.map(label)) {
-            (Guarantee::ReadYourWrites, _) => format!("the same process wrote {write}"),
-            (Guarantee::MonotonicWrites, Some(intermediate_write)) => {
-                format!("{observation} {intermediate_write}, whose process had already written {write}")
-            }
-            (Guarantee::WritesFollowReads, Some(intermediate_write)) => {
-                format!("{observation} {intermediate_write}, whose process had already seen {write}")
-            }
-            _ => format!("the same process had already seen it in {cause_label}"),
-        };
-        format!("{read} must return {write} or a later write, because {reason}")
-    }
+    let mut view = View::new(links, &ranks);
+    let mut is_vacuous = true;
+    for process in &links.processes {
+        // Until some read is known to be constrained, even requirements that cannot be violated matter.
+        let floor_for = if is_vacuous { Ranks::floor_for_any_requirement } else { Ranks::floor_for_violation };
+        let reads = process.iter().copied().filter(|&access| links.is_read(access));
+        let Some(floor) = reads.clone().filter_map(|read| floor_for(&ranks, links, read)).min() else { continue };
 
-    fn explain_edge(&self, edge: &Edge, accesses: &[Access<'_>]) -> String {
-        let (older_write, newer_write) = (&accesses[edge.from], &accesses[edge.to]);
-        match edge.reason {
-            EdgeReason::ProcessOrder => {
-                format!(
-                    "process {} performed #{} before #{}",
-                    older_write.process, older_write.index, newer_write.index
-                )
-            }
-            EdgeReason::Overwrote => format!("#{} overwrote the value of #{}", newer_write.index, older_write.index),
-            EdgeReason::ReadBefore { read } => {
-                format!(
-                    "process {} saw #{} in #{} before it performed #{}",
-                    newer_write.process, older_write.index, accesses[read].index, newer_write.index
-                )
-            }
-            EdgeReason::ObservedByRead { read, requirement } => format!(
-                "{}; it returned #{}, so #{} precedes #{}",
-                self.explain_requirement(read, requirement, accesses),
-                newer_write.index,
-                older_write.index,
-                newer_write.index
-            ),
-        }
+        view.load(process, floor)
+            .map_err(|read| Verdict::Invalid(vec![Explanation::new(links).of_initial_read(&read)]))?;
+        check_limits(budget, &view)?;
+        let mut sources = reads.clone().filter_map(|read| links.sources[read]);
+        is_vacuous = is_vacuous && sources.all(|source| view.required_before(source).is_empty());
+
+        let suspect_reads = reads.filter(|&read| ranks.floor_for_violation(links, read).is_some());
+        let roots = suspect_reads.filter_map(|read| links.sources[read]);
+        sorter.sort(Constraints { links, view: Some(&view) }, roots).map_err(|cycle| cycle_verdict(links, cycle))?;
     }
+    Ok(Verdict::vacuous_if(is_vacuous, "no read was constrained by this guarantee"))
 }
 
-/// Formats the value that an access wrote, with the index of the access.
-fn format_write(access: &Access<'_>) -> String {
-    access.written_value().map_or_else(|| format!("#{}", access.index), |value| format!("{value} (#{})", access.index))
+fn cycle_verdict(links: &Links<'_, '_>, cycle: Vec<Edge>) -> Verdict {
+    Verdict::Invalid(vec![Explanation::new(links).of_cycle(cycle)])
+}
+
+fn check_limits(budget: &Budget, view: &View<'_>) -> Result<(), Cause> {
+    if view.requirement_count as u64 > budget.limits.states {
+        return Err(Cause::States(budget.limits.states));
+    }
+    budget.check_deadline()
 }
