@@ -2,7 +2,8 @@
 //!
 //! The models form a hierarchy: linearizable, sequential, causal (with convergence), and the four session guarantees.
 //! Each model implies the models after it, except that the session guarantees are independent of each other. A valid
-//! verdict therefore propagates to weaker models, and an invalid verdict propagates to stronger models.
+//! verdict therefore propagates to weaker models, and an invalid verdict propagates to stronger models. The
+//! checks start at the top, so the session guarantees are checked only if causal consistency is violated or undecided.
 //!
 //! All keys are checked together. Sequential and causal consistency are not local, so checking each key separately
 //! would accept histories that no single order explains.
@@ -43,38 +44,25 @@ impl ModelVerdicts {
     /// `limits` applies to each model separately. The search for a sequential order is often infeasible, so it is also
     /// capped at that checker's default state and memory limits.
     pub fn from_history(history: &History, initial: &Value, limits: &Limits) -> ModelVerdicts {
-        let run_checker = |checker: &dyn Checker| ModelVerdict {
-            model: checker.name().to_owned(),
-            verdict: checker.check(history),
-            follows_from: None,
-        };
-        let linearizable =
-            run_checker(&WithRejections(Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits)));
-        let sessions = Guarantee::ALL.map(|guarantee| Session {
-            initial: initial.clone(),
-            limits: *limits,
-            ..Session::new(guarantee)
-        });
+        let linearizable = Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits);
+        let mut linearizable = run_checker(&WithRejections(linearizable), history);
+
+        // Causal goes before sequential, because it needs no search and its violation makes the search unnecessary.
         let causal = Convergence { initial: initial.clone(), limits: *limits };
-        if matches!(linearizable.verdict, Verdict::Valid { .. }) {
-            let weaker_models = ["sequential", causal.name()].into_iter().chain(sessions.iter().map(Checker::name));
-            let weaker_models = weaker_models.map(|model| implied_verdict(model, &linearizable));
-            return ModelVerdicts { rungs: std::iter::once(linearizable.clone()).chain(weaker_models).collect() };
+        let mut causal = check_unless_implied(&causal, &linearizable, history);
+        let mut sessions = Guarantee::ALL.map(|guarantee| {
+            check_unless_implied(&Session { guarantee, initial: initial.clone(), limits: *limits }, &causal, history)
+        });
+        for session in &sessions {
+            propagate_invalid(&mut causal, session);
         }
-        let mut sessions: Vec<ModelVerdict> = sessions.iter().map(|session| run_checker(session)).collect();
-        let violated_session = sessions.iter().find(|session| session.verdict.is_invalid());
-        let mut causal =
-            violated_session.map_or_else(|| run_checker(&causal), |session| implied_verdict("causal", session));
+
         let sequential = if causal.verdict.is_invalid() {
             implied_verdict("sequential", &causal)
         } else {
-            run_checker(&sequential_checker(initial, limits))
+            check_unless_implied(&sequential_checker(initial, limits), &linearizable, history)
         };
-        let linearizable = if sequential.verdict.is_invalid() && !linearizable.verdict.is_invalid() {
-            implied_verdict("linearizable", &sequential)
-        } else {
-            linearizable
-        };
+        propagate_invalid(&mut linearizable, &sequential);
         propagate_valid(&mut causal, &sequential);
         for session in &mut sessions {
             propagate_valid(session, &causal);
@@ -106,6 +94,19 @@ fn sequential_checker(initial: &Value, limits: &Limits) -> Sequential {
     Sequential { initial: initial.clone(), limits: Limits { states: max_states, bytes: max_bytes, ..*limits } }
 }
 
+fn run_checker(checker: &dyn Checker, history: &History) -> ModelVerdict {
+    ModelVerdict { model: checker.name().to_owned(), verdict: checker.check(history), follows_from: None }
+}
+
+/// Runs `checker`, unless the model in `stronger` holds and so settles its verdict.
+fn check_unless_implied(checker: &dyn Checker, stronger: &ModelVerdict, history: &History) -> ModelVerdict {
+    if matches!(stronger.verdict, Verdict::Valid { .. }) {
+        implied_verdict(checker.name(), stronger)
+    } else {
+        run_checker(checker, history)
+    }
+}
+
 /// Returns a verdict for `model` that is implied by `source`.
 fn implied_verdict(model: &str, source: &ModelVerdict) -> ModelVerdict {
     let origin = source.follows_from.clone().unwrap_or_else(|| source.model.clone());
@@ -116,6 +117,13 @@ fn implied_verdict(model: &str, source: &ModelVerdict) -> ModelVerdict {
 fn propagate_valid(model_verdict: &mut ModelVerdict, stronger: &ModelVerdict) {
     if stronger.verdict == Verdict::VALID && matches!(model_verdict.verdict, Verdict::Unknown(_)) {
         *model_verdict = implied_verdict(&model_verdict.model, stronger);
+    }
+}
+
+/// Marks a model as invalid if the model in `weaker` is invalid, unless it has a violation of its own.
+fn propagate_invalid(model_verdict: &mut ModelVerdict, weaker: &ModelVerdict) {
+    if weaker.verdict.is_invalid() && !model_verdict.verdict.is_invalid() {
+        *model_verdict = implied_verdict(&model_verdict.model, weaker);
     }
 }
 
@@ -170,6 +178,34 @@ mod tests {
             (verdicts.strongest_model(), verdicts.rungs[6].follows_from.as_deref()),
             (Some("sequential"), Some("sequential"))
         );
+    }
+
+    /// Returns the model that each verdict follows from, or `-` if the verdict was checked.
+    fn origins(verdicts: &ModelVerdicts) -> Vec<&str> {
+        verdicts.rungs.iter().map(|model_verdict| model_verdict.follows_from.as_deref().unwrap_or("-")).collect()
+    }
+
+    #[test]
+    fn a_model_that_holds_settles_the_session_guarantees() {
+        assert_eq!(origins(&check_models("1wx1 2rx1", &Limits::default()))[1..], ["linearizable"; 6]);
+        let verdicts = check_models("1wx1 2rx0", &Limits::default());
+        assert_eq!(origins(&verdicts), ["-", "-", "-", "causal", "causal", "causal", "causal"]);
+    }
+
+    #[test]
+    fn a_causal_violation_settles_sequential_but_not_the_session_guarantees() {
+        let verdicts = check_models("1wx1 1rx0", &Limits::default());
+        assert_eq!(origins(&verdicts), ["-", "causal", "-", "-", "-", "-", "-"]);
+    }
+
+    #[test]
+    fn a_session_violation_settles_causal_if_its_clocks_exceed_the_memory_limit() {
+        let readers = ["2 invoke read x=nil\n2 ok read x=1\n"; 1000].into_iter().zip(2..);
+        let readers: String = readers.map(|(lines, process)| lines.replace('2', &process.to_string())).collect();
+        let history = parse_history(&(expand_register_ops("1wx1 1rx0") + "\n" + &readers));
+        let limits = Limits { bytes: 2 << 20, ..Limits::default() };
+        let verdicts = ModelVerdicts::from_history(&history, &Value::Nil, &limits);
+        assert_eq!(origins(&verdicts)[1..4], ["read-your-writes", "read-your-writes", "-"]);
     }
 
     #[test]
