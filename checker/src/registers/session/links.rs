@@ -69,8 +69,8 @@ impl<'a, 'h> Links<'a, 'h> {
         self.accesses[access].observed_value().is_some()
     }
 
-    /// Returns the write that becomes required through `access`. Two guarantees require what a process wrote, and two
-    /// require what it read.
+    /// Returns the write that becomes required through `access`. Two guarantees require the writes that a process
+    /// performed, and two require the writes that it read.
     pub(super) fn contribution(&self, access: usize) -> Option<usize> {
         match self.guarantee {
             Guarantee::ReadYourWrites | Guarantee::MonotonicWrites => self.is_write(access).then_some(access),

@@ -13,11 +13,11 @@ use super::links::Links;
 
 /// The ranks of the writes, and the horizons of the accesses.
 pub(super) struct Ranks {
-    ranks: Vec<usize>,
+    by_write: Vec<usize>,
     /// For each write, the rank of the next write to its key, or `usize::MAX` if there is none.
-    next_ranks: Vec<usize>,
+    next_on_key: Vec<usize>,
     /// For each key, the rank of its first write, or `usize::MAX` if there is none.
-    first_ranks: Vec<usize>,
+    first_on_key: Vec<usize>,
     horizons: Vec<usize>,
 }
 
@@ -25,19 +25,19 @@ impl Ranks {
     /// Ranks the writes by their places in `order`, which must satisfy the shared constraints.
     pub(super) fn new(links: &Links<'_, '_>, order: &[usize]) -> Ranks {
         let mut ranks = vec![0; links.len()];
-        let mut next_ranks = vec![usize::MAX; links.len()];
-        let mut first_ranks = vec![usize::MAX; links.key_count];
+        let mut next_on_key = vec![usize::MAX; links.len()];
+        let mut first_on_key = vec![usize::MAX; links.key_count];
         for (index, &write) in order.iter().enumerate().rev() {
             ranks[write] = index + 1;
-            next_ranks[write] = std::mem::replace(&mut first_ranks[links.keys[write]], ranks[write]);
+            next_on_key[write] = std::mem::replace(&mut first_on_key[links.keys[write]], ranks[write]);
         }
 
         let horizons = find_horizons(links, order, &ranks);
-        Ranks { ranks, next_ranks, first_ranks, horizons }
+        Ranks { by_write: ranks, next_on_key, first_on_key, horizons }
     }
 
     pub(super) fn rank(&self, write: usize) -> usize {
-        self.ranks[write]
+        self.by_write[write]
     }
 
     pub(super) fn horizon(&self, access: usize) -> usize {
@@ -47,14 +47,14 @@ impl Ranks {
     /// Returns the floor that `read` needs if it is suspect.
     pub(super) fn floor_for_violation(&self, links: &Links<'_, '_>, read: usize) -> Option<usize> {
         match links.sources[read] {
-            Some(source) => (self.next_ranks[source] <= self.horizons[read]).then_some(self.ranks[source]),
+            Some(source) => (self.next_on_key[source] <= self.horizons[read]).then_some(self.by_write[source]),
             None => self.floor_for_any_requirement(links, read),
         }
     }
 
     /// Returns a floor that hides none of the writes that `read` must include, or `None` if there can be none.
     pub(super) fn floor_for_any_requirement(&self, links: &Links<'_, '_>, read: usize) -> Option<usize> {
-        let first_rank = self.first_ranks[links.keys[read]];
+        let first_rank = self.first_on_key[links.keys[read]];
         (first_rank <= self.horizons[read]).then_some(first_rank)
     }
 }

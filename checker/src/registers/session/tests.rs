@@ -384,7 +384,7 @@ fn long_history(seed: u64) -> History {
 }
 
 /// Compares the verdicts and the evidence for random histories with an oracle.
-fn compare_with_oracle(generate: fn(u64) -> History, is_satisfied: fn(&BruteForce<'_, '_>) -> bool) {
+fn compare_with_oracle(generate: fn(u64) -> History) {
     let mut verdict_counts = [[0_u64; 2]; 4];
     for seed in 0..random::history_count() {
         let history = generate(seed);
@@ -392,7 +392,10 @@ fn compare_with_oracle(generate: fn(u64) -> History, is_satisfied: fn(&BruteForc
         let Ok((accesses, sources)) = decode_with_sources(&history, &Value::Nil, &budget) else { continue };
         for (guarantee, verdict_counts) in Guarantee::ALL.into_iter().zip(&mut verdict_counts) {
             let oracle = BruteForce { accesses: &accesses, sources: &sources, guarantee };
-            let expected_valid = is_satisfied(&oracle);
+            let expected_valid = oracle.has_acyclic_constraints();
+            if accesses.len() <= 7 {
+                assert_eq!(oracle.is_satisfied(), expected_valid, "the oracles differ: {guarantee:?}, seed {seed}");
+            }
             let verdict = Session::new(guarantee).check(&history);
             let agrees = match &verdict {
                 Verdict::Valid { vacuous } => expected_valid && vacuous.is_some() == oracle.is_vacuous(),
@@ -416,10 +419,10 @@ fn compare_with_oracle(generate: fn(u64) -> History, is_satisfied: fn(&BruteForc
 
 #[test]
 fn agrees_with_brute_force_on_random_histories() {
-    compare_with_oracle(random::register_history, |oracle| oracle.is_satisfied());
+    compare_with_oracle(random::register_history);
 }
 
 #[test]
 fn agrees_with_the_full_constraints_on_long_random_histories() {
-    compare_with_oracle(long_history, |oracle| oracle.has_acyclic_constraints());
+    compare_with_oracle(long_history);
 }

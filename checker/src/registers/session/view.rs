@@ -1,7 +1,7 @@
 //! Lists the writes that the reads of one process must include.
 //!
-//! A requirement never ends, so each read must include a prefix of one list per key. The length of that prefix stands
-//! for all constraints of the read.
+//! A requirement never ends, so each read must include a prefix of one list per key. The length of that prefix
+//! represents all constraints of the read.
 
 use super::Guarantee;
 use super::links::Links;
@@ -96,7 +96,7 @@ impl<'a> View<'a> {
         Ok(())
     }
 
-    /// Requires what the writer of `source` had written or read, because `read` returned `source`.
+    /// Requires the writes that the writer of `source` had performed or read, because `read` returned `source`.
     fn require_past(&mut self, read: usize, source: usize) {
         let follows_reads = self.links.guarantee == Guarantee::WritesFollowReads;
         let mut stack = Vec::new();
