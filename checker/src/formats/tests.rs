@@ -6,6 +6,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 
 use super::*;
+use crate::vocabulary::outcomes::kind_name;
 use crate::{Actor, Event, Kind, Value};
 
 fn arb_text() -> impl Strategy<Value = String> {
@@ -41,27 +42,26 @@ fn arb_value() -> impl Strategy<Value = Value> {
     })
 }
 
-fn arb_event() -> impl Strategy<Value = Event> {
-    let process = prop_oneof![
-        any::<u64>().prop_map(Actor::Process),
-        arb_text().prop_map(|name| Actor::Other(name.into())),
-        Just(Actor::Other("nemesis".into()))
-    ];
+/// Generates a history of one event.
+fn arb_event() -> impl Strategy<Value = History> {
+    let actor_name = proptest::option::of(prop_oneof![arb_text(), Just("nemesis".to_owned())]);
     let kind = proptest::sample::select(vec![Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info]);
-    let node_op_and_error = (proptest::option::of(arb_text()), arb_text(), proptest::option::of(arb_text()));
-    let time = (any::<u64>(), 0..1_000_000_000_u32);
-    (any::<u64>(), time, process, kind, node_op_and_error, arb_value(), arb_value()).prop_map(
-        |(index, (seconds, nanos), process, kind, (node, f, error), key, value)| Event {
-            index,
-            time: Duration::new(seconds, nanos),
-            // A named actor with any event other than `info` would be read back as a numbered client.
-            kind: if matches!(process, Actor::Other(_)) { Kind::Info } else { kind },
-            process,
-            node: node.map(Into::into),
-            f: f.into(),
-            key,
-            value,
-            error: error.map(Into::into),
+    let texts = (proptest::option::of(arb_text()), arb_text(), proptest::option::of(arb_text()));
+    let numbers = (any::<u64>(), any::<u64>(), any::<u64>(), 0..1_000_000_000_u32);
+    (numbers, actor_name, kind, texts, arb_value(), arb_value()).prop_map(
+        |((index, process, seconds, nanos), actor_name, kind, (node, f, error), key, value)| {
+            History::from_iter([Event {
+                index,
+                time: Duration::new(seconds, nanos),
+                // A named actor with any event other than `info` would be read back as a numbered client.
+                kind: if actor_name.is_some() { Kind::Info } else { kind },
+                process: actor_name.as_deref().map_or(Actor::Process(process), Actor::Other),
+                node: node.as_deref(),
+                f: &f,
+                key: &key,
+                value: &value,
+                error: error.as_deref(),
+            }])
         },
     )
 }
@@ -75,13 +75,13 @@ fn serialize(format: Format, history: &History) -> Vec<u8> {
 proptest! {
     #[test]
     fn native_formats_round_trip(events in proptest::collection::vec(arb_event(), 0..6)) {
-        let history = History { events };
+        let history: History = events.iter().flat_map(History::events).collect();
         for format in [Format::Jsonl, Format::Csv] {
             let bytes = serialize(format, &history);
             let imported = read(&bytes[..], Some(format)).unwrap();
             prop_assert_eq!(&imported.history, &history, "{}", String::from_utf8_lossy(&bytes));
-            if !history.events.is_empty() {
-                prop_assert_eq!(detect(&bytes), Some(format));
+            if !history.is_empty() {
+                prop_assert_eq!(read(&bytes[..], None), Ok(imported));
             }
         }
     }
@@ -89,11 +89,10 @@ proptest! {
     #[test]
     fn edn_round_trips(events in proptest::collection::vec(arb_event(), 0..6)) {
         // EDN uses the position as the index, and does not preserve times beyond 2^64 ns.
-        let mut history = History { events };
-        for (index, event) in (0..).zip(&mut history.events) {
-            event.index = index;
-            event.time = Duration::from_nanos(event.time.as_secs());
-        }
+        let history: History = (0..)
+            .zip(events.iter().flat_map(History::events))
+            .map(|(index, event)| Event { index, time: Duration::from_nanos(event.time.as_secs()), ..event })
+            .collect();
         let bytes = serialize(Format::Edn, &history);
         let imported = read(&bytes[..], Some(Format::Edn)).unwrap();
         prop_assert_eq!(&imported.history, &history, "{}", String::from_utf8_lossy(&bytes));
@@ -105,22 +104,22 @@ proptest! {
 fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
     let imported = read(text.as_bytes(), None).unwrap();
     assert_eq!(imported.format, format);
-    let format_actor = |actor: &Actor| match actor {
+    let format_actor = |actor: Actor<'_>| match actor {
         Actor::Process(process_id) => process_id.to_string(),
         Actor::Other(name) => name.to_string(),
     };
-    let format_event = |event: &Event| {
+    let format_event = |event: Event<'_>| {
         let error = event.error.as_deref().unwrap_or("-");
         format!(
             "{} {} {} {} {} {error}",
-            format_actor(&event.process),
-            native::kind_name(event.kind),
+            format_actor(event.process),
+            kind_name(event.kind),
             event.f,
             event.key,
             event.value
         )
     };
-    assert_eq!(imported.history.events.iter().map(format_event).collect::<Vec<_>>(), expected);
+    assert_eq!(imported.history.events().map(format_event).collect::<Vec<_>>(), expected);
     imported
 }
 
@@ -129,9 +128,7 @@ fn invocation_without_a_value_takes_the_completion_value() {
     let edn_with_response = |response: &str| {
         format!("{{:type :invoke :f :enqueue :process 0}} {{:type :ok :f :enqueue :process 0 :value {response}}}")
     };
-    let imported =
-        assert_reads_as(Format::Edn, &edn_with_response("2"), &["0 invoke enqueue nil 2 -", "0 ok enqueue nil 2 -"]);
-    assert!(imported.warnings[0].starts_with("event 1 (and possibly others) completed with a different value"));
+    assert_reads_as(Format::Edn, &edn_with_response("2"), &["0 invoke enqueue nil 2 -", "0 ok enqueue nil 2 -"]);
     assert_reads_as(Format::Edn, &edn_with_response("nil"), &["0 invoke enqueue nil nil -", "0 ok enqueue nil nil -"]);
     let refusal = "{\"refused\" 3}";
     assert_reads_as(
@@ -154,7 +151,7 @@ fn distinguishes_keywords_strings_and_symbols_in_mixed_files() {
         let format_event = |value: &&str| format!("{{:type :invoke :f \"write\" :process 0 :value {value}}}");
         let text: String = literals.iter().map(format_event).collect();
         let history = read(text.as_bytes(), Some(Format::Edn)).unwrap().history;
-        history.events.into_iter().map(|parsed_event| parsed_event.value).collect::<Vec<_>>()
+        history.events().map(|parsed_event| parsed_event.value.clone()).collect::<Vec<_>>()
     };
     for literal in [":b", "\"b\"", "b"] {
         assert_eq!(
@@ -198,7 +195,7 @@ fn reads_the_error_from_the_value_position_of_a_failed_log_line() {
             "0 info cas nil [1 2] timed-out",
         ],
     );
-    assert_eq!(imported.warnings, ["ignored 2 lines that do not log an operation"]);
+    assert!(imported.describe(&imported.reading).unwrap().ends_with("lines without an operation: 2"));
 }
 
 #[test]
@@ -222,7 +219,7 @@ fn reads_the_json_of_elle_cli_and_of_jepsen_in_java() {
     let lines = "{\"process\":5,\"type\":\"INVOKE\",\"value\":0,\"f\":\"READ\",\"time\":1.6E12,\"index\":-1}\n\
                  {\"process\":5,\"type\":\"OK\",\"value\":63,\"f\":\"READ\",\"time\":1.600000000002E12,\"index\":-1}\n";
     let imported = assert_reads_as(Format::Ndjson, lines, &["5 invoke read nil nil -", "5 ok read nil 63 -"]);
-    assert_eq!(imported.history.events[1].time, Duration::from_millis(2));
+    assert_eq!(imported.history.event(1).time, Duration::from_millis(2));
 }
 
 #[test]
@@ -230,7 +227,7 @@ fn elle_cli_array_follows_json_syntax_and_number_rules() {
     let write_op_json = |value: &str| format!(r#"{{"type":"invoke","f":"write","process":0,"value":{value}}}"#);
     let parse_values = |array: String| {
         let imported = read(array.as_bytes(), Some(Format::Json)).map_err(|error| error.to_string())?;
-        Ok(imported.history.events.iter().map(|event| event.value.to_string()).collect::<Vec<_>>().join(" "))
+        Ok(imported.history.events().map(|event| event.value.to_string()).collect::<Vec<_>>().join(" "))
     };
     let write_of_1 = write_op_json("1");
     let line_1_error = |reason: &str| Err(format!("line 1: {reason}"));
@@ -255,7 +252,7 @@ fn reads_json_lines_without_an_index_as_ndjson_with_named_clients() {
     let imported = read(lines.as_bytes(), None).unwrap();
     assert_eq!(imported.format, Format::Ndjson);
     assert_eq!(imported.history.operations().unwrap().len(), 1);
-    assert_eq!(imported.warnings, ["named clients were given process numbers: `client-0` is process 0"]);
+    assert!(imported.describe(&imported.reading).unwrap().ends_with("`client-0` is process 0"));
 }
 
 #[test]
@@ -277,7 +274,7 @@ fn matches_completions_to_invocations_without_processes() {
     let nemesis_event = "{:type :info :process :nemesis :f :start}";
     for (nemesis, nemesis_count) in [("", 0), (nemesis_event, 1)] {
         let imported = read(format!("{nemesis}{edn}").as_bytes(), None).unwrap();
-        let processes: Vec<_> = imported.history.events.iter().map(|event| event.process.clone()).collect();
+        let processes: Vec<_> = imported.history.events().map(|event| event.process.clone()).collect();
         assert_eq!(processes[nemesis_count..], [0, 1, 1, 0].map(Actor::Process));
     }
 }
@@ -349,15 +346,6 @@ fn enforces_depth_length_and_memory_limits() {
         "{\"index\":0,\"process\":0,\"type\":\"info\",\"f\":\"x\",\"value\":[[],[],[]]}\n".repeat(1000);
     let result = read_with_limits(oversized_input.as_bytes(), Some(Format::Jsonl), limits);
     assert!(result.unwrap_err().reason.contains("memory"));
-}
-
-#[test]
-fn tuples_are_split_into_keys() {
-    let edn = "{:process 0 :type :invoke :f :cas :value [7 [1 2]]} {:process 0 :type :info :f :cas :value nil}
-        {:process 1 :type :invoke :f :read :value [8 nil]} {:process 1 :type :ok :f :read :value [8 3]}";
-    let history = independent::split(read(edn.as_bytes(), None).unwrap().history);
-    let actual: Vec<_> = history.events.iter().map(|event| format!("{}: {}", event.key, event.value)).collect();
-    assert_eq!(actual, ["7: [1 2]", "7: nil", "8: nil", "8: 3"]);
 }
 
 #[test]

@@ -158,7 +158,7 @@ fn build_history(operations: &str) -> (History, Vec<usize>) {
 fn verdict(model: &str, history: &History) -> Option<Verdict> {
     let mut text = Vec::new();
     formats::write(Format::Edn, history, &mut text).unwrap();
-    let imported = formats::read(&text[..], None).ok().filter(|imported| imported.lint().errors.is_empty())?;
+    let imported = formats::read(&text[..], None).ok().filter(|imported| imported.find_defect(true).is_none())?;
     // A result that is no longer an acknowledgment makes the outcome unknown, and the file says less than before.
     if imported.history.events().any(|event| event.kind == Kind::Info) {
         return None;

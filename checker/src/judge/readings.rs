@@ -228,7 +228,9 @@ impl Search {
         let answers =
             self.first_questions.iter().fold(Reading::default(), |all, question| all.merged(&question.current));
         let reason = format!("the file has too many readings to try; confirm or change {}", answers.to_options());
-        self.overturned.iter_mut().for_each(|doubt| drop(doubt.get_or_insert_with(|| reason.clone())));
+        for doubt in &mut self.overturned {
+            doubt.get_or_insert_with(|| reason.clone());
+        }
         None
     }
 

@@ -147,9 +147,9 @@ fn checks_transactions_against_the_requested_level() {
 }
 
 #[test]
-fn treats_one_unwritten_value_as_the_initial_value() {
+fn an_unknown_initial_value_is_the_one_unwritten_value() {
     let check =
-        |text: &str| judge("rw-register", None, &parse_history(text), Options::default()).expect("a known model");
+        |text: &str| judge("rw-register", Some("unknown"), &parse_history(text), Options::default()).expect("a known model");
     let read_txn = |value: &str| format!("0 invoke txn [[r x nil]]\n0 ok txn [[r x {value}]]\n");
     assert!(!check(&read_txn("7")).verdict.is_invalid());
     assert!(!check(&(read_txn("7") + &read_txn("7"))).verdict.is_invalid());
@@ -167,10 +167,7 @@ fn registers_in_transactions_start_with_the_stated_initial_value() {
     };
     let read_txn = "0 invoke txn [[r x nil]]\n0 ok txn [[r x 7]]\n";
     assert!(is_invalid("rw-register", Some("nil"), read_txn));
-    let no_verdict = Verdict::vacuous("the history was not checked");
-    let assumptions =
-        Interpretation::new("rw-register", None, &parse_history(read_txn)).assumptions(&no_verdict, Options::default());
-    assert!(assumptions[0].to_string().contains("assumed to be the initial value"));
+    assert!(is_invalid("rw-register", None, read_txn));
     for level in isolation_levels("rw-register") {
         let model = format!("rw-register/{level}");
         assert!(is_invalid(&model, None, read_txn) && is_invalid(&model, Some("0"), read_txn), "{model}");

@@ -108,3 +108,16 @@ fn as_tuple(value: &Value) -> Option<(&Value, &Value)> {
     let [key, value] = value.as_list()? else { return None };
     Some((key, value))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::notation::parse_history;
+
+    #[test]
+    fn tuples_are_split_into_keys() {
+        let history = parse_history("0 invoke cas [7 [1 2]]\n0 info cas nil\n1 invoke read [8 nil]\n1 ok read [8 3]");
+        let actual: Vec<_> = split(&history).events().map(|event| format!("{}: {}", event.key, event.value)).collect();
+        assert_eq!(actual, ["7: [1 2]", "7: nil", "8: nil", "8: 3"]);
+    }
+}

@@ -8,7 +8,7 @@ use crate::{Kind, Value};
 /// If several fields say something, the greatest variant wins. An error therefore does not weaken a stated `fail`, and
 /// an operation that may have taken effect is never taken to have failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Meaning {
+pub(crate) enum Meaning {
     /// The record is an invocation.
     Invoke,
     /// The word gives no reason to doubt that the operation succeeded.

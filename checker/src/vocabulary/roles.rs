@@ -5,7 +5,7 @@ use super::{is_listed, split_words};
 
 /// The part of an operation that a field holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Role {
+pub(crate) enum Role {
     /// The number of an event.
     Index,
     /// The time of an event.
@@ -85,7 +85,7 @@ const LABELS: &str = "zone az region dc datacenter rack trace span";
 
 /// The unit of a time or a duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Unit {
+pub(crate) enum Unit {
     /// `ns`
     Nanoseconds,
     /// `us`
@@ -113,10 +113,6 @@ impl Unit {
     /// Returns the unit at the end of a field's name, such as `start_ms`.
     pub(crate) fn of_field(name: &str) -> Option<Unit> {
         Unit::from_name(split_words(name).last()?)
-    }
-
-    pub(crate) fn name(self) -> &'static str {
-        first_name(UNIT_NAMES[self as usize].1)
     }
 
     /// Returns the power of ten that converts this unit to nanoseconds.

@@ -103,10 +103,10 @@ impl Rng {
 /// Parses `bytes` as `format`, and returns whether parsing succeeded. Asserts that a parsed history survives a write
 /// and read round trip.
 fn parse_and_round_trip(bytes: &[u8], format: Option<Format>) -> bool {
-    let limits = Limits { record_bytes: 1 << 16, depth: 64, memory_bytes: 1 << 20 };
+    let limits = Limits { record_bytes: 1 << 16, depth: 64, memory_bytes: 1 << 20, ..Limits::default() };
     let Ok(imported) = formats::read_with_limits(bytes, format, limits) else { return false };
-    let _ = imported.lint();
-    let _ = formats::independent::split(imported.history.clone());
+    let _ = imported.find_defect(true);
+    let _ = judge::Interpretation::new("independent-cas-register", None, &imported.history);
     let mut serialized = Vec::new();
     formats::write(Format::Jsonl, &imported.history, &mut serialized).expect("writing to a vector cannot fail");
     let reparsed = formats::read(&serialized[..], Some(Format::Jsonl)).expect("a written history can be read back");
