@@ -39,8 +39,12 @@ impl Object {
 
 /// Returns the first value of each key that no update explains.
 fn first_values(object: Object, history: &History) -> BTreeMap<&Value, Value> {
-    let updates =
-        history.invoked_operations().filter(|update| !is_read(update.f()) && update.outcome() != Outcome::Fail);
+    // Only a default such as 0 would also be the value of a failed update by chance.
+    let may_explain = |update: &Operation<'_>| match update.outcome() {
+        Outcome::Fail => object != Object::Counter && *update.argument().last_or_self() != Value::Int(0),
+        Outcome::Ok(_) | Outcome::Info => true,
+    };
+    let updates = history.invoked_operations().filter(|update| !is_read(update.f()) && may_explain(update));
     let mut deadlines: HashMap<&Value, usize> = HashMap::default();
     let mut first_writes: HashMap<(&Value, &Value), usize> = HashMap::default();
     for update in updates {

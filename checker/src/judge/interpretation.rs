@@ -12,7 +12,7 @@ use crate::facts::{Facts, Schema};
 use crate::linearizable::Options;
 use crate::models::NilReads;
 use crate::reading::question::{Doubt, Question, Scope};
-use crate::reading::settings::{Choice, ReadResult};
+use crate::reading::settings::{Choice, ReadResult, word_of};
 use crate::reading::{Imported, Reading};
 use crate::registers::hierarchy::ModelVerdicts;
 use crate::{History, Limits, Value, Verdict};
@@ -115,7 +115,7 @@ impl<'a> Interpretation<'a> {
             && self.model != "kv"
             && absent::observes_unwritten_empty_string(&self.history)
         {
-            self.reading.read_results.entry(String::new()).or_insert(ReadResult::Absent);
+            self.reading.read_results.entry(word_of(&"".into()).into_owned()).or_insert(ReadResult::Absent);
         }
         absent::apply(&mut self.history, &self.reading.read_results);
     }

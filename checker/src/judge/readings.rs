@@ -105,20 +105,24 @@ impl Readings {
         check: impl Fn(&Interpretation<'_>) -> Result<T, E>,
     ) -> Result<Decision<T>, E> {
         let start = Alternative { answers: Reading::of_init(init), ..Alternative::default() };
-        let first = try_reading(model, &self.first, &start.answers, &check)?;
+        let mut first = try_reading(model, &self.first, &start.answers, &check)?;
         let mut search = Search::new(&start, &first);
-        let mut shown = first.decision;
+        let mut clearer: Option<Decision<T>> = None;
 
         while let Some(alternative) = search.next() {
             let Some(imported) = self.import(&alternative.answers) else { continue };
             let Ok(mut trial) = try_reading(model, &imported, &alternative.answers, &check) else { continue };
             search.record(&alternative, &trial);
-            if trial.standings == search.standings && has_later_violation(&mut trial.decision.result, &mut shown.result)
+
+            let best = clearer.as_mut().unwrap_or(&mut first.decision);
+            if trial.standings == search.standings && has_later_violation(&mut trial.decision.result, &mut best.result)
             {
-                shown = trial.decision;
+                clearer = Some(trial.decision);
             }
         }
 
+        // The options in a question are relative to the first reading.
+        let mut shown = clearer.filter(|_| search.overturned.iter().all(Option::is_none)).unwrap_or(first.decision);
         for (verdict, doubt) in shown.result.verdicts_mut().into_iter().zip(search.overturned) {
             if let Some(reason) = doubt {
                 *verdict = Verdict::undecided(reason);

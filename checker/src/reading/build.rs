@@ -6,7 +6,7 @@ use super::fields::REBALANCES;
 use super::order::{self, Phase, Step};
 use super::outcomes::{Completion, Outcomes};
 use super::question::Inference;
-use super::settings::{Choice, word_of};
+use super::settings::Choice;
 use super::table::{Layout, RowKind, Table};
 use super::{Imported, Origin, numbers};
 use crate::records::FormatError;
@@ -85,13 +85,14 @@ impl<'r> Builder<'_, 'r> {
             Phase::Completion => self.outcomes.completion(row),
             Phase::Abandonment => Completion { kind: Kind::Info, value: self.argument(table.invocation_of(row)) },
         };
-        let has_error = (phase != Phase::Invocation || is_action) && !content.is_rejection();
+        let has_error =
+            (phase != Phase::Invocation || table.kinds[row] != RowKind::Operation) && !content.is_rejection();
 
         let f = &table.name(row).text;
         let has_steps = !is_action && table.class(row) != Class::Write && matches!(&**f, "txn" | "send" | "poll");
         let value = if has_steps { self.with_normal_steps(row, content.value) } else { content.value };
         let actor = is_action.then(|| table.cell(Role::Client, row));
-        let actor = actor.as_deref().map(word_of);
+        let actor = actor.as_deref().map(to_text);
         let node = table.cell(Role::Node, row);
         let error = if has_error { table.cell(Role::Error, row) } else { Cow::Borrowed(&Value::Nil) };
 
@@ -99,12 +100,12 @@ impl<'r> Builder<'_, 'r> {
             index,
             time,
             process: actor.as_deref().map_or(Actor::Process(process), Actor::Other),
-            node: (!node.is_nil()).then(|| word_of(&node)).as_deref(),
+            node: (!node.is_nil()).then(|| to_text(&node)).as_deref(),
             kind: content.kind,
             f,
             key: &table.key(row),
             value: &value,
-            error: (!error.is_nil()).then(|| word_of(&error)).as_deref(),
+            error: (!error.is_nil()).then(|| to_text(&error)).as_deref(),
         });
     }
 
@@ -141,6 +142,10 @@ impl<'r> Builder<'_, 'r> {
             _ => steps,
         }
     }
+}
+
+fn to_text(cell: &Value) -> Cow<'_, str> {
+    cell.as_text().map_or_else(|| cell.to_string().into(), Cow::Borrowed)
 }
 
 /// Replaces each step for which `change` returns another.

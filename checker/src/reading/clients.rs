@@ -31,13 +31,15 @@ impl<'r> Clients<'r> {
         let Some(field) = fields.get(Role::Client) else { return Clients::default() };
         let mut clients = Clients { field: Some(field), ..Clients::default() };
         let has_invocations = kinds.contains(&RowKind::Invocation);
+        let is_info = |row| fields.get(Role::Type).is_some_and(|field| field.text(row) == Some("info"));
+        let invokes = |row, kind| if has_invocations { kind == RowKind::Invocation } else { !is_info(row) };
 
         let mut numbers = HashSet::default();
         let mut active_names = HashSet::default();
         for (row, kind) in kinds.iter().enumerate() {
             match field.code(row).as_decimal() {
                 Some((number, 0)) => drop(numbers.insert(number)),
-                _ if *kind == RowKind::Invocation || !has_invocations => drop(active_names.insert(field.code(row))),
+                _ if invokes(row, *kind) => drop(active_names.insert(field.code(row))),
                 _ => {}
             }
         }

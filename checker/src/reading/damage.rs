@@ -14,6 +14,8 @@ use crate::vocabulary::roles::Role;
 /// The significant digits that spreadsheets keep.
 const SPREADSHEET_DIGITS: u32 = 15;
 
+const LOST_CHARACTER: &str = "has U+FFFD or a byte that is not UTF-8, so a character is lost; save the file as UTF-8";
+
 pub(super) fn check(table: &Table<'_>, inference: &mut Inference) -> Result<(), FormatError> {
     let is_table = table.records.format == Format::Csv;
     for field in
@@ -22,7 +24,7 @@ pub(super) fn check(table: &Table<'_>, inference: &mut Inference) -> Result<(), 
         for (code, value) in field.stored_values() {
             let problem = match value {
                 Value::Number(number) if is_table && is_truncated(number) => rounding_problem(value),
-                _ if has_lost_character(value) => "has bytes that are not UTF-8; save the file as UTF-8".to_owned(),
+                _ if has_lost_character(value) => LOST_CHARACTER.to_owned(),
                 _ => continue,
             };
             return Err(table

@@ -149,8 +149,20 @@ impl<'r> Timeline<'r> {
         } else {
             [Choice::TimeOrder, Choice::LineOrder]
         };
-        inference.ask(Doubt::Order, Scope::Violations, order, vec![other.into()]);
+        // Lines may be logged late, so they only cast doubt on a pass if a client's own clock contradicts them.
+        let scope = if self.has_client_that_goes_back(table) { Scope::AnyVerdict } else { Scope::Violations };
+        inference.ask(Doubt::Order, scope, order, vec![other.into()]);
         order
+    }
+
+    fn has_client_that_goes_back(&self, table: &Table<'_>) -> bool {
+        let mut clock = Clock::new(self.field, self.unit);
+        let mut latest_times = HashMap::default();
+        let mut goes_back = |row| match (table.clients.process(row), clock.read(row)) {
+            (Some(process), Time::At(time)) => latest_times.insert(process, time).is_some_and(|latest| time < latest),
+            _ => false,
+        };
+        table.pairing.is_by_client && !self.backward_rows.is_empty() && (0..table.len()).any(&mut goes_back)
     }
 
     /// Returns whether the time goes back at a row that starts the log of other clients.

@@ -43,13 +43,16 @@ impl<'t, 'r> Outcomes<'t, 'r> {
         let responses = Responses::find(table, inference);
         let mut outcomes = Outcomes { table, responses, sources: Vec::new(), is_zero_ambiguous: false };
 
-        // In an event, the value is also the response. Jepsen's types already account for the error.
+        // In an event, the value is also the response.
         let mut roles =
             vec![(Role::Type, Style::Outcome), (Role::Outcome, Style::Outcome), (Role::Result, Style::Response)];
         roles.extend((table.layout == Layout::Events).then_some((Role::Value, Style::Response)));
-        roles.extend((!table.is_jepsen()).then_some((Role::Error, Style::Error)));
         for (role, style) in roles {
             table.fields.all(role).iter().for_each(|field| outcomes.add_source(field, style, inference));
+        }
+        // Jepsen's types already account for its own `:error`, but not for one in a response.
+        for field in table.fields.all(Role::Error).iter().filter(|field| !table.is_jepsen() || field.name != "error") {
+            outcomes.add_source(field, Style::Error, inference);
         }
         for field in &table.fields.unknown {
             if let Some(style) = unknown_fields::examine_as_outcome(field, table, &outcomes.responses, inference) {

@@ -3,6 +3,7 @@
 //! Clients log whatever the server returned: `OK`, a value, a version, the number of changed keys or an error message.
 
 use std::borrow::Cow;
+use std::cmp::Reverse;
 
 use super::fields::implied_role;
 use super::question::Inference;
@@ -79,11 +80,15 @@ impl<'t, 'r> Responses<'t, 'r> {
 
         let named = fields.all(Role::Result).iter().chain(fields.all(Role::Value)).copied();
         let members = fields.unknown.iter().copied().filter(is_in_response);
-        let has_written_value = |field: &&Field| reads.clone().any(|row| self.table.is_written(row, &field.value(row)));
+        let count_written = |field: &Field| {
+            self.table.completions().filter(|row| self.table.is_written(*row, &field.value(*row))).count()
+        };
         let mut candidates: Vec<&Field> = named.filter(|field| reads.clone().any(|row| !field.is_nil(row))).collect();
         let has_data = |field: &&Field| reads.clone().any(|row| self.is_data(row, &field.value(row)));
         if !candidates.iter().any(has_data) {
-            candidates.splice(0..0, members.filter(has_written_value));
+            let mut members: Vec<&Field> = members.filter(|field| count_written(field) > 0).collect();
+            members.sort_by_cached_key(|field| Reverse(count_written(field)));
+            candidates.splice(0..0, members);
         }
         if candidates.len() < 2 {
             return candidates.first().copied();
@@ -97,7 +102,8 @@ impl<'t, 'r> Responses<'t, 'r> {
                 written.extend(self.table.is_written(row, &cell).then(|| field.code(row)));
                 data.extend((!data.contains(&field.code(row)) && self.is_data(row, &cell)).then(|| field.code(row)));
             }
-            std::cmp::Reverse((written.len(), data.len()))
+            let has_outcomes = reads.clone().any(|row| self.is_outcome_of_read(row, &field.value(row)));
+            (Reverse(written.len()), Reverse(data.len()), has_outcomes)
         })
     }
 

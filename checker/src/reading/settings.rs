@@ -196,7 +196,7 @@ impl Reading {
 /// Returns the text that stands for `value` in a setting.
 pub(crate) fn word_of(value: &Value) -> Cow<'_, str> {
     match value {
-        Value::Text(text) => Cow::Borrowed(text),
+        Value::Text(text) if !text.is_empty() => Cow::Borrowed(text),
         // A table cell with redis-cli's `(nil)` is parsed as a list.
         Value::List(items) if **items == [Value::Nil] => "(nil)".into(),
         _ => value.to_string().into(),
@@ -208,12 +208,12 @@ fn shell_quote(text: &str) -> String {
     if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
-/// Lists the settings. A field that has the name of its role appears without `=`.
+/// Lists the settings, and shortens long words.
 impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let shorten = |setting: &String| match setting.split_once('=') {
-            Some((role, field)) if role == field => role.to_owned(),
-            _ => shell_quote(&truncate_for_display(setting)),
+        let shorten = |setting: &String| {
+            let (subject, meaning) = setting.rsplit_once('=').expect("a setting has `=`");
+            shell_quote(&[subject, meaning].map(truncate_for_display).join("="))
         };
         f.write_str(&self.settings().iter().map(shorten).collect::<Vec<_>>().join(" "))
     }

@@ -83,6 +83,9 @@ impl<'r> Table<'r> {
         };
         table.read_names(stated)?;
         table.choose_layout()?;
+        if table.layout == Layout::Events || table.fields.has(Role::Start) && table.fields.has(Role::End) {
+            inference.reading.fields.remove(&Role::Duration);
+        }
         table.pairing = Pairing::find(&table)?;
         table.complete_names()?;
         Ok(table)

@@ -12,7 +12,7 @@ use super::survey::{Word, to_setting_words};
 use crate::Value;
 use crate::hash::HashMap;
 use crate::records::Code;
-use crate::vocabulary::outcomes::{Meaning, http_status, is_failure, parse_bool};
+use crate::vocabulary::outcomes::{Meaning, http_status, is_failure, parse_bool, says_failed};
 use crate::vocabulary::roles::flag_meanings;
 
 /// The kind of field that has the words.
@@ -64,6 +64,8 @@ impl Words<'_> {
         match self.style {
             _ if known.is_some() => known,
             _ if word.has_data || word.value.is_nil() => Some(Meaning::Ok),
+            // Whether a failure had an effect only matters for an update.
+            Style::Outcome | Style::Response if word.updates == 0 && says_failed(&word.value) => Some(Meaning::Info),
             Style::Error => any_word.or(Some(Meaning::Error)),
             Style::Response if is_data(&word.value, numbers) => Some(Meaning::Ok),
             Style::Unknown => any_word.or(Some(Meaning::Ok)),

@@ -67,7 +67,8 @@ fn strip_edn_comments(text: &str) -> &str {
 fn detect_json_object_format(text: &str) -> Format {
     let members = top_level_fields(text);
     let has_member = |name: &str| members.iter().any(|(member, _)| *member == name);
-    if ["index", "process", "type", "f"].into_iter().all(has_member)
+    if ["process", "type", "f"].into_iter().all(has_member)
+        && members.iter().any(|(name, first_value_byte)| *name == "index" && first_value_byte.is_ascii_digit())
         && members.iter().all(|(name, _)| NATIVE_FIELDS.contains(name) || *name == "final?")
     {
         return Format::Jsonl;

@@ -47,8 +47,11 @@ const RESPONSES: [(Meaning, &str); 5] = [
 /// A message with one of these words is an error.
 const ERROR_WORDS: &str = "err error exception timeout timed deadline unavailable unreachable reset eof";
 
-/// A message with one of these words is not a success, but the operation may or may not have had an effect.
-const FAILURE_WORDS: &str = "no not cannot fail failed failure";
+/// A message with one of these words is a failure, but the operation may or may not have had an effect.
+const FAILURE_WORDS: &str = "fail failed failure";
+
+/// A message with one of these words is not a success. It may also say that a key is missing.
+const NEGATIONS: &str = "no not cannot";
 
 /// Any other message with one of these words is an acknowledgment.
 const SUCCESS_WORDS: &str =
@@ -92,7 +95,7 @@ impl Meaning {
         } else if has_any(&words, ERROR_WORDS) {
             Some(Meaning::Error)
         } else {
-            (has_any(&words, SUCCESS_WORDS) && !has_any(&words, FAILURE_WORDS)).then_some(Meaning::Ok)
+            (has_any(&words, SUCCESS_WORDS) && !is_failure(&text.into())).then_some(Meaning::Ok)
         }
     }
 
@@ -115,7 +118,13 @@ fn has_any(words: &[String], list: &str) -> bool {
 /// Returns whether `word` rules out a success, as `failed` and -1 do.
 pub(crate) fn is_failure(word: &Value) -> bool {
     word.as_int().is_some_and(i64::is_negative)
-        || word.as_text().is_some_and(|text| has_any(&split_words(text), FAILURE_WORDS))
+        || says_failed(word)
+        || word.as_text().is_some_and(|text| has_any(&split_words(text), NEGATIONS))
+}
+
+/// Returns whether `word` is a message such as `request failed`.
+pub(crate) fn says_failed(word: &Value) -> bool {
+    word.as_text().is_some_and(|text| has_any(&split_words(text), FAILURE_WORDS))
 }
 
 /// Returns the HTTP status code in a response such as `503` or `503 Service Unavailable`.

@@ -2,7 +2,7 @@
 
 use netsplit_checker::formats;
 
-use super::assert_check_output;
+use super::{assert_check_output, assert_question, check_output};
 
 const WRITE_THEN_READ: &str = "start,end,f,value,error\n1,2,write,a,\n3,4,read,a,\n";
 
@@ -66,13 +66,14 @@ fn a_complete_last_row_needs_no_line_ending() {
     assert_check_output("register", WRITE_THEN_READ.trim_end(), "valid", "");
     assert_check_output("register", "start,end,f,value,\n1,2,write,a\n3,4,read,a", "valid", "");
     assert_check_output("register", "start,end,f,value,error\n1,2,write,a\n3,4,read,a", "valid", "");
-    assert_check_output("register", "start,end,f,value\n1,2,write,a\n3,4,read,", "invalid", "line 3 has no value");
+    assert_question("register", "start,end,f,value\n1,2,write,a\n3,4,read,", "last-line=cut");
+    assert_question("register", "start,end,f,value\n1,2,write,1\n3,4,write,12\n5,6,read,1", "last-line=cut");
     assert_check_output("register", "start,end,f,value\n1,2,write,a\n3,4,read,nil", "invalid", "");
     assert_check_output("register", "start,end,f,value,result\n1,2,write,a,\n3,4,read,a,", "valid", "");
 }
 
 #[test]
-fn a_log_that_is_cut_off_in_its_last_line_is_refused() {
+fn a_log_that_is_cut_off_in_its_last_line_gets_no_verdict() {
     // Each entry has the complete lines, the start of the last line, and the rest of that line.
     for (lines, start, rest) in [
         ("start=1 end=2 op=write key=x value=1\n", "start=", "3 end=4 op=read key=x value=1"),
@@ -94,7 +95,8 @@ fn a_log_that_is_cut_off_in_its_last_line_is_refused() {
     ] {
         let refusal = format!("refused: line {}", lines.lines().count() + 1);
         for end in 0..rest.len() {
-            assert_check_output("register", &format!("{lines}{start}{}", &rest[..end]), &refusal, "");
+            let output = check_output("register", None, format!("{lines}{start}{}", &rest[..end]).as_bytes());
+            assert!(output.starts_with(&refusal) || output.starts_with("unknown: the meaning of `o`"), "{output}");
         }
         assert_check_output("register", &format!("{lines}{start}{rest}"), "valid", "");
     }
@@ -104,5 +106,10 @@ fn a_log_that_is_cut_off_in_its_last_line_is_refused() {
 fn a_log_may_end_with_other_text() {
     let logfmt = "start=1 end=2 op=write value=1\nstart=3 end=4 op=read value=1\nlevel=info msg=done";
     assert_check_output("register", logfmt, "valid", "ignored");
-    assert_check_output("register", "0 :invoke :read nil\n0 :ok :read nil\n2 tests passed", "valid", "ignored");
+    assert_check_output(
+        "register",
+        "0 :invoke :read nil\n0 :ok :read nil\n2 tests passed",
+        "valid",
+        "without an operation: 1",
+    );
 }

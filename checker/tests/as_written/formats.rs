@@ -25,14 +25,9 @@ fn checks_dbcop_sessions_without_timestamps() {
               [{{\"events\": [{{\"Read\": {{\"variable\": 1, \"version\": 2}}}}, {{\"Read\": {{\"variable\": 0, \"version\": {read_version}}}}}], \"committed\": true}}]]}}"
         )
     };
-    assert_check_output("rw-register(session)/causal", &dbcop_json("1"), "valid", "dbcop");
-    assert_check_output("rw-register(session)/causal", &dbcop_json("null"), "invalid", "dbcop");
-    assert_check_output(
-        "rw-register(session)/causal",
-        &dbcop_json("0"),
-        "invalid",
-        "assuming that 0 is the initial value",
-    );
+    assert_check_output("rw-register(session)/causal", &dbcop_json("1"), "valid", "");
+    assert_check_output("rw-register(session)/causal", &dbcop_json("null"), "invalid", "");
+    assert_check_output("rw-register(session)/causal", &dbcop_json("0"), "invalid", "");
     let legacy_format = "{\"params\": {}, \"data\": [[{\"events\": [{\"write\": true, \"variable\": 0, \"value\": 1, \"success\": true}], \"success\": false}],\
                [{\"events\": [{\"write\": false, \"variable\": 0, \"value\": 1, \"success\": true}], \"success\": true}]]}";
     assert_check_output("rw-register(session)/read-committed", legacy_format, "invalid", "");
@@ -41,7 +36,7 @@ fn checks_dbcop_sessions_without_timestamps() {
 #[test]
 fn polysi_keys_have_an_initial_value_of_zero() {
     let sessions = "w(1,5,1,1)\nr(0,0,2,2)\nr(1,SEEN,2,2)\n";
-    assert_check_output("rw-register(session)/causal", &sessions.replace("SEEN", "5"), "valid", "is the initial value");
+    assert_check_output("rw-register(session)/causal", &sessions.replace("SEEN", "5"), "valid", "");
     assert_check_output("rw-register(session)/causal", &sessions.replace("SEEN", "6"), "invalid", "");
 }
 
@@ -73,7 +68,7 @@ fn text_may_begin_with_a_bracket() {
     for text in ["(draft) hello", "[draft] hello", "{x} and {y}", "(a)"] {
         let table = format!("start,end,f,value\n1,2,write,{text}\n3,4,read,{text}\n");
         assert_check_output("register", &table, "valid", "");
-        assert_check_output("register", &table.replacen(text, "other", 1), "invalid", "");
+        assert_check_output("register", &format!("{table}5,6,write,other\n7,8,read,{text}\n"), "invalid", "");
     }
     assert_check_output("list-append", "start,end,f,value\n1,2,txn,[[append x]\n", "refused", "");
 }

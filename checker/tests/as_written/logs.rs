@@ -17,7 +17,7 @@ fn imports_key_value_log_lines() {
                ts=2024-05-01T12:00:00.011Z client=2 type=invoke f=read key=x\n\
                ts=2024-05-01T12:00:00.014Z client=2 type=ok f=read key=x value=SEEN\n";
     check_register(log, "");
-    assert_check_output("register", &log.replace("SEEN", "1"), "valid", "do not describe an operation: 1");
+    assert_check_output("register", &log.replace("SEEN", "1"), "valid", "without an operation: 1");
     let with_timestamp_prefix = log.replace("ts=", "").replace("Z ", "Z INFO ");
     check_register(&with_timestamp_prefix, "");
 }

@@ -1,7 +1,6 @@
 //! Tests importing histories as Jepsen, Maelstrom, spreadsheets and scripts write them. Each history must be
 //! interpreted as intended or rejected with a reason. It must never be silently misread.
 
-mod assumptions;
 mod damaged_rows;
 mod final_reads;
 mod formats;
@@ -9,6 +8,7 @@ mod logs;
 mod never_returned;
 mod order;
 mod outcomes;
+mod questions;
 mod request_matching;
 mod responses;
 mod rounded_times;

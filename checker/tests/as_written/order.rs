@@ -1,7 +1,7 @@
 //! Tests how imported events are ordered: by their position in the file, or by timestamp if several logs were
 //! concatenated.
 
-use super::{assert_check_output, check_output};
+use super::{assert_check_output, assert_question};
 
 /// Converts semicolon-separated events of the form `time process type f value` to JSON lines.
 fn timestamped_jsonl(events: &str) -> String {
@@ -17,42 +17,37 @@ fn timestamped_jsonl(events: &str) -> String {
 fn sorts_concatenated_logs_by_time() {
     let stale_read_events =
         "1 0 invoke write 1;2 0 ok write 1;5 0 invoke read null;6 0 ok read 1;3 1 invoke write 2;4 1 ok write 2";
-    assert_check_output(
-        "register",
-        &timestamped_jsonl(stale_read_events),
-        "invalid: stale-read",
-        "line 5 is out of order",
-    );
+    assert_check_output("register", &timestamped_jsonl(stale_read_events), "invalid: stale-read", "order=time");
     assert_check_output(
         "register",
         &timestamped_jsonl(&stale_read_events.replace("ok read 1", "ok read 2")),
         "valid",
-        "sorted the lines by `time`",
+        "order=time",
     );
     // Each client performs one operation, and the two overlap.
     let overlapping_events = "0 0 invoke write 1;9 0 ok write 1;1 1 invoke read null;2 1 ok read null";
-    assert_check_output("register", &timestamped_jsonl(overlapping_events), "valid", "sorted the lines by `time`");
+    assert_check_output("register", &timestamped_jsonl(overlapping_events), "valid", "order=time");
 }
 
 #[test]
-fn keeps_file_order_despite_small_timestamp_jitter() {
+fn small_timestamp_jitter_changes_nothing() {
     let jittered_events =
         "1 0 invoke write 1;5 1 invoke read null;4 0 ok write 1;6 1 ok read 1;8 0 invoke read null;9 0 ok read 1";
-    assert_eq!(check_output("register", None, timestamped_jsonl(jittered_events).as_bytes()), "valid");
+    assert_check_output("register", &timestamped_jsonl(jittered_events), "valid", "");
 }
 
 #[test]
-fn rejects_an_ambiguous_order_and_reports_the_line() {
-    let time_goes_backward =
-        "5 0 invoke write 1;6 0 ok write 1;1 0 invoke read null;2 0 ok read 1;3 1 invoke read null;4 1 ok read null";
-    assert_check_output("register", &timestamped_jsonl(time_goes_backward), "refused: line 4", "sort the lines");
+fn an_order_that_decides_the_verdict_is_a_question() {
+    let clock_goes_back =
+        "3 0 invoke write 1;4 0 ok write 1;1 0 invoke read null;2 0 ok read null;5 0 invoke read null;6 0 ok read 1";
+    assert_question("register", &timestamped_jsonl(clock_goes_back), "order=lines");
     let coarse_timestamps = "1 0 invoke write 1;1 0 ok write 1;1 0 invoke write 2;1 0 ok write 2;3 0 invoke read null;3 0 ok read 2;\
                   1 1 invoke read null;1 1 ok read 1;1 1 invoke read null;1 1 ok read 1";
-    assert_check_output("register", &timestamped_jsonl(coarse_timestamps), "refused: line 7", "equal");
-    // A collector logs events from clients whose clocks are skewed.
+    assert_check_output("register", &timestamped_jsonl(coarse_timestamps), "refused", "the same time");
+    // A collector logs events from clients whose clocks are skewed, and both orders are valid.
     let skewed_events =
         "1 0 invoke write 1;2 0 ok write 1;0 1 invoke read null;1 1 ok read 1;3 0 invoke write 2;4 0 ok write 2";
-    assert_check_output("register", &timestamped_jsonl(skewed_events), "refused: line 4", "remove `time`");
+    assert_check_output("register", &timestamped_jsonl(skewed_events), "valid", "");
 }
 
 #[test]
@@ -68,7 +63,7 @@ fn jepsen_histories_keep_file_order_regardless_of_timestamps() {
         "register",
         &(write_events(5, "1") + &read_events + &write_events(7, "2") + &read_events),
         "invalid: stale-read",
-        "using the order of the lines",
+        "",
     );
 }
 
@@ -88,7 +83,7 @@ fn rejects_concatenated_logs_with_overlapping_indices() {
     let with_unique_indices = (client_log(0, ":write", "1") + &client_log(1, ":read", "nil"))
         .replacen(":index 0", ":index 2", 1)
         .replacen(":index 1", ":index 3", 1);
-    assert_check_output("register", &with_unique_indices, "valid", "sorted the lines by `index`");
+    assert_check_output("register", &with_unique_indices, "valid", "order=time");
 }
 
 #[test]

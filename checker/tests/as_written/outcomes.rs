@@ -1,7 +1,7 @@
 //! Tests how operation outcomes are read from the columns and fields of other tools, and how ignored fields are
 //! reported.
 
-use super::{assert_check_output, check_output, edn_history};
+use super::{assert_check_output, assert_question, check_output, edn_history};
 
 /// Builds a table with a write of 1, a write of 2, and a read that returns `read_result`. `outcomes` gives the value of
 /// `column` for each of the three rows.
@@ -78,7 +78,7 @@ fn a_status_column_is_not_mistaken_for_the_value() {
     assert_check_output("register", &csv_with_read("2,200"), "valid", "");
     assert_check_output("register", &csv_with_read("1,200"), "invalid: stale-read", "");
     assert_check_output("register", &csv_with_read("7,404"), "invalid: stale-read", "");
-    assert_check_output("register", &csv_with_read(",200"), "refused: line 4", "the values that were read are missing");
+    assert_check_output("register", &csv_with_read(",200"), "refused: line 4", "--field value=NAME");
     // If writes have an empty result, a number in that column is the value that was read.
     let numeric_result_csv = "start,end,op,value,result\n1,2,write,200,\n3,4,read,,200\n";
     assert_check_output("register", numeric_result_csv, "valid", "");
@@ -86,9 +86,9 @@ fn a_status_column_is_not_mistaken_for_the_value() {
 }
 
 #[test]
-fn warns_about_ignored_fields() {
+fn the_reading_names_the_ignored_fields() {
     let table = "start,end,f,key,value,latency,region\n1,2,write,x,1,3,eu\n3,4,read,x,1,3,eu\n";
-    assert_check_output("register", table, "valid", "ignored `latency`, `region`");
+    assert_check_output("register", table, "valid", "ignored `region`");
     let jsonl_history = "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"shard\":7}\n{\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"shard\":7}\n";
     assert_check_output("register", jsonl_history, "valid", "ignored `shard`");
     let edn_maps = "{:process 0, :type :invoke, :f :read, :shard 7} {:process 0, :type :ok, :f :read, :latency 3}";
@@ -101,36 +101,33 @@ fn the_same_key_in_two_tables_refers_to_two_objects() {
     let csv_with_table = |table_name: &str| {
         format!("start,end,table,key,value,op\n1,2,t1,x,1,write\n3,4,{table_name},x,2,write\n5,6,t1,x,1,read\n")
     };
-    assert_check_output("register", &csv_with_table("t2"), "valid", "`table`");
-    assert_check_output("register", &csv_with_table("t1"), "invalid: stale-read", "`table`");
+    assert_check_output("register", &csv_with_table("t2"), "valid", "key=table,key");
+    assert_check_output("register", &csv_with_table("t1"), "invalid: stale-read", "key=table,key");
 }
 
 #[test]
-fn warns_about_spreadsheet_rounding_in_native_csv() {
-    let native_csv = "index,time,process,node,type,f,key,value,error\n0,0,0,,invoke,write,,1234567890123450000,\n1,0,0,,ok,write,,1234567890123450000,\n";
-    let read_rows = "2,0,0,,invoke,read,,,\n3,0,0,,ok,read,,1234567890123450000,\n";
-    assert_check_output("register", &format!("{native_csv}{read_rows}"), "valid", "a spreadsheet rounded");
-    assert_check_output("register", &format!("{native_csv}{read_rows}").replace("450000", "456789"), "valid", "");
-    assert!(
-        !check_output("register", None, format!("{native_csv}{read_rows}").replace("450000", "456789").as_bytes())
-            .contains("spreadsheet")
-    );
+fn values_that_a_spreadsheet_merged_are_refused() {
+    let table = |first: &str, second: &str| {
+        format!("start,end,f,value\n1,2,write,{first}\n3,4,write,{second}\n5,6,read,{first}\n")
+    };
+    assert_check_output("register", &table("1234567890123456789", "1234567890123456790"), "invalid", "");
+    assert_check_output("register", &table("1234567890123450000", "1234567890123450000"), "refused", "rounded");
 }
 
 #[test]
-fn every_model_that_ignores_a_nil_read_after_a_write_warns_about_it() {
+fn in_jepsen_a_read_of_nil_has_no_result_if_the_object_cannot_be_nil() {
     let history =
         edn_history("0 invoke write 1;0 ok write 1;1 invoke read nil;1 ok read nil;1 invoke read nil;1 ok read 1");
     for model in
         ["register", "cas-register", "sequential", "causal", "causal-memory", "monotonic-reads", "read-your-writes"]
     {
         let output = check_output(model, Some("0"), history.as_bytes());
-        assert!(output.contains("returned nil after a write"), "{model}: {output}");
+        assert!(output.contains("read:nil=info"), "{model}: {output}");
     }
     let set_history =
         edn_history("0 invoke add 1;0 ok add 1;1 invoke read nil;1 ok read nil;1 invoke read nil;1 ok read [1]");
     for model in ["set", "set-lin"] {
-        assert_check_output(model, &set_history, "valid", "returned nil");
+        assert_check_output(model, &set_history, "valid", "read:nil=info");
     }
 }
 
@@ -167,30 +164,29 @@ fn a_consumer_may_poll_more_often_than_requested() {
 
 #[test]
 fn an_inferred_outcome_is_reported() {
-    for (column, success, failure, guess) in [
-        ("result", "ok", "failed", "line 3 had no effect"),
-        ("status_code", "200", "409", "line 3 had no effect"),
-        ("status_code", "200", "507", "line 3 has an unknown outcome"),
-        ("status_code", "200", "307", "line 3 has an unknown outcome"),
-        ("status_code", "OK", "DEADLINE_EXCEEDED", "line 3 has an unknown outcome"),
-        ("message", "", "stored", "line 3 has an unknown outcome"),
+    for (column, success, failure, meaning) in [
+        ("result", "ok", "failed", "result:failed=info"),
+        ("status_code", "200", "409", "status_code:409=fail"),
+        ("status_code", "200", "507", "status_code:507=info"),
+        ("status_code", "200", "307", "status_code:307=info"),
+        ("status_code", "OK", "DEADLINE_EXCEEDED", "status_code:DEADLINE_EXCEEDED=error"),
     ] {
-        assert_check_output("register", &outcome_table(column, [success, failure, success], "1"), "valid", guess);
+        assert_check_output("register", &outcome_table(column, [success, failure, success], "1"), "valid", meaning);
     }
-    for stated_outcome in ["fail", "info"] {
-        let table = outcome_table("result", ["ok", stated_outcome, "ok"], "1");
-        assert!(!check_output("register", None, table.as_bytes()).contains("assuming"), "{stated_outcome}");
-    }
+    assert_question("register", &outcome_table("message", ["", "stored", ""], "1"), "message");
 }
 
 #[test]
-fn a_guessed_key_or_time_unit_is_reported() {
+fn an_inferred_key_or_time_unit_is_reported() {
     let output = |header: &str| {
         check_output("register", None, format!("{header},f,value\n0.5,1,x,write,1\n2.5,3,x,read,1\n").as_bytes())
     };
-    assert_eq!(output("start_ms,duration_ms,key"), "valid");
-    assert!(output("start,end,path").contains("`path` is the key"));
-    assert!(output("start,duration_ms,key").contains("the timestamps are seconds"));
+    assert_eq!(
+        output("start_ms,duration_ms,key"),
+        "valid; read as start=start_ms duration=duration_ms f=f key=key value=value"
+    );
+    assert!(output("start,end,path").contains("key=path"));
+    assert!(output("start,duration_ms,key").contains("unit=s"));
     assert!(output("start_ms,end_us,key").starts_with("refused: line 2"));
 }
 
@@ -198,15 +194,15 @@ fn a_guessed_key_or_time_unit_is_reported() {
 fn a_word_that_was_written_to_the_key_is_a_value() {
     let header = "start,end,op,key,value,result";
     let writes = "1,2,set,x,failed,OK\n3,4,set,x,done,OK";
-    for (reads, verdict, warning) in [
-        ("5,6,get,x,,done", "valid", "is a value"),
-        ("5,6,get,x,,failed", "invalid: stale-read", "is a value"),
-        ("5,6,get,x,,done\n7,8,get,y,,failed", "valid", "had no effect"),
-        ("5,6,get,x,done,ok\n7,8,get,x,,failed", "valid", "had no effect"),
-        ("5,6,get,x,,complete", "invalid", "found nothing"),
+    for (reads, verdict, setting) in [
+        ("5,6,get,x,,done", "valid", ""),
+        ("5,6,get,x,,failed", "invalid: stale-read", ""),
+        ("5,6,get,x,,done\n7,8,get,y,,failed", "valid", "result:failed=info"),
+        ("5,6,get,x,done,ok\n7,8,get,x,,failed", "valid", "result:failed=info"),
+        ("5,6,get,x,,complete", "invalid", ""),
     ] {
-        assert_check_output("register", &format!("{header}\n{writes}\n{reads}\n"), verdict, warning);
-        assert_check_output("register", &format!("{header}\n{reads}\n{writes}\n"), verdict, warning);
+        assert_check_output("register", &format!("{header}\n{writes}\n{reads}\n"), verdict, setting);
+        assert_check_output("register", &format!("{header}\n{reads}\n{writes}\n"), verdict, setting);
     }
 
     let steps = "process,txn,op,key,value,result\n0,1,w,x,done,\n0,1,r,x,,done\n1,2,r,x,,done\n";

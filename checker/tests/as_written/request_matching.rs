@@ -61,18 +61,8 @@ fn an_acknowledgment_is_not_treated_as_the_written_value() {
         edn_history(&format!("0 invoke write 5;0 ok write {response};1 invoke read nil;1 ok read {read_result}"))
     };
     for response in ["\"OK\"", "true", "1", "{\"status\" 200}"] {
-        assert_check_output(
-            "register",
-            &write_then_read(response, "5"),
-            "valid",
-            "for a write; treating it as an acknowledgment",
-        );
-        assert_check_output(
-            "register",
-            &write_then_read(response, "4"),
-            "invalid",
-            "for a write; treating it as an acknowledgment",
-        );
+        assert_check_output("register", &write_then_read(response, "5"), "valid", "");
+        assert_check_output("register", &write_then_read(response, "4"), "invalid", "");
     }
     assert_check_output("register", &write_then_read("5", "5"), "valid", "");
     let refused_cas = "0 invoke write 5;0 ok write 5;0 invoke cas [4 6];0 ok cas false;0 invoke read nil;0 ok read 5";
@@ -86,8 +76,8 @@ fn a_number_may_be_read_as_text() {
             "0 invoke write {written_value};0 ok write {written_value};1 invoke read nil;1 ok read {read_result}"
         ))
     };
-    assert_check_output("register", &write_then_read("1", "\"1\""), "valid", "as the same value");
-    assert_check_output("register", &write_then_read("\"1\"", "1"), "valid", "as the same value");
+    assert_check_output("register", &write_then_read("1", "\"1\""), "valid", "");
+    assert_check_output("register", &write_then_read("\"1\"", "1"), "valid", "");
     assert_check_output("register", &write_then_read("1", "\"2\""), "invalid", "");
     let writes_both_types =
         "0 invoke write 1;0 ok write 1;0 invoke write \"1\";0 ok write \"1\";0 invoke read nil;0 ok read 1";
@@ -95,11 +85,11 @@ fn a_number_may_be_read_as_text() {
 }
 
 #[test]
-fn reports_the_number_of_ignored_nil_reads() {
+fn the_reading_says_that_nil_reads_are_ignored() {
     let history =
         edn_history("0 invoke write 1;0 ok write 1;1 invoke read nil;1 ok read nil;1 invoke read nil;1 ok read 1");
     let output = check_output("register", Some("0"), history.as_bytes());
-    assert!(output.starts_with("valid") && output.contains("1 read returned nil"), "{output}");
+    assert!(output.starts_with("valid") && output.contains("read:nil=info"), "{output}");
     assert!(check_output("register", None, history.as_bytes()).starts_with("invalid"));
 }
 

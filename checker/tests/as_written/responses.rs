@@ -1,6 +1,6 @@
 //! Tests how imported histories interpret responses to updates: errors, versions, rejections and counter values.
 
-use super::{assert_check_output, edn_history, sequential_history};
+use super::{assert_check_output, assert_question, edn_history, sequential_history};
 
 /// Builds a table of sequential operations on one key from rows of the form `f,value,result`.
 fn sequential_table(rows: &[&str]) -> String {
@@ -72,11 +72,9 @@ fn the_recorded_result_of_a_delete_is_checked() {
 fn a_write_that_returned_an_error_may_or_may_not_have_taken_effect() {
     for error in [
         "\"ERR max number of clients reached\"",
-        "\"NOT_STORED\"",
         "\"etcdserver: request timed out\"",
         "\"java.net.SocketTimeoutException\"",
         "\"503 Service Unavailable\"",
-        "\"ask the leader\"",
         "false",
         "{:error :no-quorum}",
         "{:ok false}",
@@ -91,7 +89,7 @@ fn a_write_that_returned_an_error_may_or_may_not_have_taken_effect() {
                 "register",
                 &edn_history(&format!("{writes};1 invoke read nil;1 ok read {read_result}")),
                 verdict,
-                "`info`",
+                "",
             );
         }
     }
@@ -110,12 +108,18 @@ fn an_acknowledged_write_must_be_visible() {
         let rows = ["put,old,", &format!("put,new,{response}"), "get,,old"];
         assert_check_output("register", &sequential_table(&rows), "invalid: stale-read", "");
     }
-    assert_check_output(
-        "register",
-        &sequential_table(&["put,old,fine", "put,new,fine", "get,,old"]),
-        "invalid: stale-read",
-        "",
-    );
+}
+
+#[test]
+fn an_unknown_response_is_a_question_only_if_it_decides_the_verdict() {
+    for word in ["NOT_STORED", "ask the leader"] {
+        let table = |result| sequential_table(&["put,1,OK", &format!("put,2,{word}"), &format!("get,,{result}")]);
+        assert_check_output("register", &table(1), "valid", "");
+        assert_question("register", &table(2), word);
+        assert_check_output("register", &table(3), "invalid", "");
+    }
+    assert_check_output("register", &sequential_table(&["put,old,fine", "put,new,fine", "get,,new"]), "valid", "");
+    assert_question("register", &sequential_table(&["put,old,fine", "put,new,fine", "get,,old"]), "result:fine=ok");
 }
 
 #[test]
@@ -131,13 +135,13 @@ fn responses_may_carry_a_version() {
         // The first value equals its version, so only the second write reveals which element is the value.
         let fill_template =
             |template: &str, (value, version): (&str, &str)| template.replace("VALUE", value).replace('N', version);
-        let (old, new) = (("1", "1"), ("7", "2"));
+        let (old, new) = (("4", "4"), ("7", "5"));
         let writes = format!(
-            "0 invoke write 1;0 ok write {};0 invoke write 7;0 ok write {}",
+            "0 invoke write 4;0 ok write {};0 invoke write 7;0 ok write {}",
             fill_template(write_response, old),
             fill_template(write_response, new)
         );
-        for (read_result, verdict) in [(new, "valid"), (old, "invalid: stale-read"), (("8", "2"), "invalid")] {
+        for (read_result, verdict) in [(new, "valid"), (old, "invalid: stale-read"), (("8", "5"), "invalid")] {
             assert_check_output(
                 "register",
                 &edn_history(&format!(
@@ -219,18 +223,18 @@ fn the_value_that_an_increment_returns_is_checked() {
 #[test]
 fn only_a_linearizable_counter_forbids_equal_results_of_concurrent_increments() {
     let table = "start,end,f,value,result\n1,4,inc,1,2\n2,5,inc,1,2\n6,7,read,,2\n";
-    assert_check_output("counter-lin", table, "invalid", "omit");
+    assert_check_output("counter-lin", table, "invalid", "");
     assert_check_output("counter", table, "valid", "--model counter-lin");
 }
 
 #[test]
-fn an_increment_whose_result_is_not_checked_is_reported() {
+fn a_constant_result_of_an_update_is_an_acknowledgment() {
     for amount in ["", "1"] {
         let increment = format!("inc,{amount},1");
         let table = sequential_table(&[&increment, &increment, "get,,2"]);
-        assert_check_output("counter-lin", &table, "valid", "only acknowledgments");
+        assert_check_output("counter-lin", &table, "valid", "");
     }
-    assert_check_output("set-full", &sequential_table(&["add,7,1", "read,,[7]"]), "valid", "only acknowledgments");
+    assert_check_output("set-full", &sequential_table(&["add,7,1", "read,,[7]"]), "valid", "");
 }
 
 #[test]

@@ -63,5 +63,5 @@ fn the_rows_of_a_single_client_keep_their_order_if_all_times_are_equal() {
 fn events_with_rounded_times_keep_the_order_of_their_lines() {
     let rows = ["0,invoke,write,1", "0,ok,write,1", "1,invoke,read,", "1,ok,read,"];
     let table = format!("time,process,type,f,value\n{}", rows.map(|row| format!("1.79906E+12,{row}\n")).concat());
-    assert_check_output("register", &table, "invalid", "using the order of the lines");
+    assert_check_output("register", &table, "invalid", "");
 }

@@ -1,6 +1,6 @@
 //! Tests importing tables from spreadsheets and scripts, various JSON layouts, and logs from all versions of Jepsen.
 
-use super::{assert_check_output, check_output};
+use super::{assert_check_output, assert_question, check_output};
 
 /// A history with two writes, followed by a stale read of the first value.
 const STALE_READ_CSV: &str = "index,time,process,node,type,f,key,value,error
@@ -77,17 +77,17 @@ fn imports_csv_from_any_spreadsheet_dialect() {
 #[test]
 fn errors_report_the_line_number_for_any_line_ending() {
     let invalid_csv =
-        STALE_READ_CSV.replacen("index,", "Index,", 1).replace("5,1360000000,2,n5,ok", "5,1360000000,2,n5,odd");
+        STALE_READ_CSV.replacen("index,", "Index,", 1).replace("5,1360000000,2,n5,ok", "5,1360000000,2,n5,");
     for line_ending in ["\n", "\r\n", "\r"] {
         assert_check_output(
             "register",
             &invalid_csv.replace('\n', line_ending),
-            "refused: line 7: `type` must be",
-            "odd",
+            "refused: line 7: `type` is empty",
+            "",
         );
     }
-    assert_check_output("register", "process,f,value\n0,read,1\n", "refused: line 1", "no column `type`");
-    assert_check_output("register", "type,process,value\ninvoke,0,1\n", "refused: line 1", "no column `f`");
+    assert_check_output("register", "process,f,value\n0,read,1\n", "refused: line 2", "--field type=NAME");
+    assert_check_output("register", "type,process,value\ninvoke,0,1\n", "refused: line 2", "--field f=NAME");
     assert_check_output("register", "type,f,process\ninvoke,\"read,0\n", "refused: line 2", "quoted cell");
 }
 
@@ -121,9 +121,9 @@ fn imports_one_row_per_operation() {
         "register",
         "start,ende,f,value\n1,2,write,1\n3,4,read,1\n",
         "refused: line 2",
-        "no operation has an `end`",
+        "--field end=ende",
     );
-    assert_check_output("register", "start,end,f,wert\n1,2,write,1\n3,4,read,1\n", "valid", "ignored `wert`");
+    assert_check_output("register", "start,end,f,wert\n1,2,write,1\n3,4,read,1\n", "refused", "--field value=wert");
     assert_check_output("register", "start,end,f,value\n5,4,write,1\n", "refused: line 2", "ends before it starts");
     let jsonl_history = "{\"start\":\"2024-05-01T12:00:00.001Z\",\"end\":\"2024-05-01T12:00:00.002Z\",\"client\":\"a\",\"op\":\"write\",\"value\":1}\n\
                    {\"start\":\"2024-05-01T12:00:00.003Z\",\"end\":\"2024-05-01T12:00:00.004Z\",\"client\":\"b\",\"op\":\"read\",\"value\":2}\n";
@@ -148,37 +148,35 @@ fn parses_python_and_spreadsheet_literals() {
 }
 
 #[test]
-fn numbers_rounded_by_a_spreadsheet_make_the_verdict_unknown() {
+fn numbers_rounded_by_a_spreadsheet_are_refused() {
     let csv_with_read = |read_result: &str| {
         format!(
             "process,type,f,value\n0,invoke,write,12345678901234567\n0,ok,write,12345678901234567\n0,invoke,read,\n0,ok,read,{read_result}\n"
         )
     };
-    assert_check_output("register", &csv_with_read("1.23457E+16"), "unknown", "a spreadsheet rounded");
+    assert_check_output("register", &csv_with_read("1.23457E+16"), "refused: line 5", "a spreadsheet rounded");
     assert_check_output("register", &csv_with_read("12345678901234567"), "valid", "");
     assert_check_output("register", &csv_with_read("12345678901234568"), "invalid", "");
 }
 
 #[test]
 fn imports_pretty_printed_and_nested_json() {
+    // Each history only reads 1.
+    let assert_imported = |text: &str| assert_question("register", text, "--init 1");
     let pretty_json = "{\n  \"process\": 0,\n  \"type\": \"invoke\",\n  \"f\": \"read\",\n  \"latency\": {\"ms\": 3}\n}\n{\n  \"process\": 0,\n  \"type\": \"ok\",\n  \"f\": \"read\",\n  \"value\": 1\n}\n";
-    assert_check_output("register", pretty_json, "invalid", "");
+    assert_imported(pretty_json);
     let comma_separated_json = pretty_json.replace("}\n{", "},\n{");
-    assert_check_output("register", &comma_separated_json, "invalid", "");
-    assert_check_output(
-        "register",
-        &format!(
-            "{{\"name\": \"a [b\", \"nodes\": [{{\"id\": [1]}}], \"history\": [{comma_separated_json}], \"end\": 1}}"
-        ),
-        "invalid",
-        "`history`",
-    );
+    assert_imported(&comma_separated_json);
+    assert_imported(&format!(
+        "{{\"name\": \"a [b\", \"nodes\": [{{\"id\": [1]}}], \"history\": [{comma_separated_json}], \"end\": 1}}"
+    ));
     assert_check_output("register", "{\"name\": 1, \"nodes\": []}", "refused", "");
-    let nested_edn =
-        "{:name \"a\" :history [{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}] :x 1}";
-    assert_check_output("register", nested_edn, "invalid", "`:history`");
-    let native_jsonl = "{\"index\":0,\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"took\":3}\n{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n";
-    assert_check_output("register", native_jsonl, "invalid", "");
+    assert_imported(
+        "{:name \"a\" :history [{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}] :x 1}",
+    );
+    assert_imported(
+        "{\"index\":0,\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"took\":3}\n{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n",
+    );
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tests importing `[key value]` tuples and named clients, and inferring the model from a history.
 
-use super::{assert_check_output, edn_history};
+use super::{assert_check_output, assert_question, edn_history};
 
 #[test]
 fn splits_tuples_if_reads_are_invoked_with_a_key_and_nil() {
@@ -21,11 +21,11 @@ fn splits_tuples_if_reads_are_invoked_with_a_key_and_nil() {
         "valid",
         "",
     );
-    // Reads invoked with plain nil mean that the pairs are values of a single register.
+    // Reads invoked with plain nil may mean that the pairs are values of a single register.
     let pair_valued_history = edn_history(
         "0 invoke write [0 3];0 ok write [0 3];0 invoke write [1 5];0 ok write [1 5];1 invoke read nil;1 ok read [0 3]",
     );
-    assert_check_output("register", &pair_valued_history, "invalid: stale-read", "");
+    assert_question("register", &pair_valued_history, "values=plain");
     let set_history = |read_result: &str| {
         edn_history(&format!("0 invoke add [:a 1];0 ok add [:a 1];0 invoke read [:a nil];0 ok read [:a {read_result}]"))
     };

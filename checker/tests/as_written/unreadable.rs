@@ -10,7 +10,7 @@ fn understands_other_ways_to_write_a_key() {
     for model in ["independent-cas-register", "independent-register", "cas-register", "sequential"] {
         for (result, verdict) in [(2, "valid"), (1, "invalid")] {
             let history = sequential_history(&format!("write [:k 1]; cas [:k 1 2]; read [:k nil] -> [:k {result}]"));
-            assert_check_output(model, &history, verdict, "[key old new]");
+            assert_check_output(model, &history, verdict, "values=independent");
         }
     }
     for read in ["read :a -> SEEN", "read :a -> [:a SEEN]", "read -> [:a SEEN]"] {

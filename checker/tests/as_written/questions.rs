@@ -1,6 +1,6 @@
-//! Tests how missing keys are read, and that each assumption behind a verdict is reported with a flag that works.
+//! Tests how missing keys are read, and that each question comes with options that settle it.
 
-use super::{assert_check_output, check_output, sequential_history};
+use super::{assert_check_output, assert_question, check_output, sequential_history};
 
 #[test]
 fn a_missing_key_may_read_as_nil_or_an_empty_string() {
@@ -30,45 +30,53 @@ fn a_missing_key_may_read_as_nil_or_an_empty_string() {
 }
 
 #[test]
-fn the_suggested_initial_value_changes_the_verdict() {
-    for (model, operations, verdict, init, new_verdict) in [
-        ("register", "read -> \"\"; write 1", "valid", "nil", "invalid"),
-        ("register", "read -> 0; write 1; read -> 1", "invalid", "0", "valid"),
-        ("cas-register", "cas [0 1]; read -> 1", "invalid", "0", "valid"),
-        ("rw-register/serializable", "txn [[:r :x nil]] -> [[:r :x 0]]", "invalid", "0", "valid"),
-        ("counter", "add 1; read -> 101", "invalid", "100", "valid"),
-        ("counter", "add 1; read -> 1; read -> nil", "invalid", "0", "valid"),
-        ("bank", "read -> {0 4 1 5}", "valid", "10", "invalid"),
-        ("bank", "read -> {0 -1 1 5}", "invalid", "{:negative-balances? true}", "valid"),
+fn a_verdict_that_depends_on_the_meaning_of_the_values_is_a_question() {
+    for (model, operations, option) in [
+        ("register", "read -> 0; write 1; read -> 1", "--init 0"),
+        ("cas-register", "cas [0 1]; read -> 1", "--init 0"),
+        ("rw-register/serializable", "txn [[:r :x nil]] -> [[:r :x 0]]", "--init 0"),
+        ("counter", "read -> 100; add 1; read -> 101", "--init 100"),
+        ("register", "write [:a 1]; write [:b 2]; read -> [:a 1]", "values=independent"),
+        ("counter", "add 1; add 2; add 3; read -> 3", "values=results"),
+        ("register", "write 1; read -> \"timeout\"", "read:timeout=info"),
     ] {
-        let history = sequential_history(operations);
-        assert_check_output(model, &history, verdict, "--init");
-        let output = check_output(model, Some(init), history.as_bytes());
-        assert!(output.starts_with(new_verdict), "{operations}: {output}");
+        assert_question(model, &sequential_history(operations), option);
     }
 }
 
 #[test]
-fn a_violation_is_reported_with_its_assumption() {
-    for (model, operations, assumption) in [
-        ("register", "write [:a 1]; write [:b 2]; read -> [:a 1]", "--model independent-register"),
-        ("register", "write 1; delete -> true; delete -> true", "whether the key existed"),
-        ("counter", "add; read -> 5", "adds 1"),
-        ("counter", "add 1; add 2; add 3; read -> 3", "if it is the result"),
-        ("register", "write 1; read -> \"timeout\"", "an error as `info`"),
-        ("total-queue", "enqueue 1; enqueue 2; dequeue -> 1", "--model unordered-queue"),
-        ("pn-counter(final reads)", "add 1; read -> 1; read -> 0", "`final?`"),
-    ] {
-        assert_check_output(model, &sequential_history(operations), "invalid", assumption);
-    }
+fn a_violation_that_no_reading_explains_stands() {
     for (model, operations) in [
         ("register", "write 1; read -> 7"),
+        ("register", "read -> 0; write 1; read -> 0"),
+        ("register", "write 1; delete -> true; delete -> true"),
         ("counter", "read -> 0; add 1; read -> 2"),
+        ("counter", "add; read -> 5"),
         ("total-queue", "enqueue 1; drain -> []"),
     ] {
-        let output = check_output(model, None, sequential_history(operations).as_bytes());
-        assert!(output.starts_with("invalid") && !output.contains("assuming"), "{output}");
+        assert_check_output(model, &sequential_history(operations), "invalid", "");
     }
+}
+
+#[test]
+fn a_queue_that_was_never_drained_has_lost_nothing() {
+    let history = sequential_history("enqueue 1; enqueue 2; dequeue -> 1");
+    assert_check_output("total-queue", &history, "unknown", "--model unordered-queue");
+}
+
+#[test]
+fn a_convention_of_the_model_is_reported_with_a_way_to_change_it() {
+    for (operations, verdict, init, new_verdict) in [
+        ("read -> {0 4 1 5}", "valid", "10", "invalid"),
+        ("read -> {0 -1 1 5}", "invalid", "{:negative-balances? true}", "valid"),
+    ] {
+        let history = sequential_history(operations);
+        assert_check_output("bank", &history, verdict, "--init");
+        let output = check_output("bank", Some(init), history.as_bytes());
+        assert!(output.starts_with(new_verdict), "{operations}: {output}");
+    }
+    let history = sequential_history("add 1; read -> 1; read -> 0");
+    assert_check_output("pn-counter(final reads)", &history, "invalid", "`final?`");
 }
 
 #[test]
@@ -84,7 +92,7 @@ fn an_at_least_once_queue_allows_only_redelivery() {
 fn an_unquoted_initial_value_names_a_missing_key() {
     for marker in ["\"(nil)\"", "(nil)"] {
         let deleted = sequential_history(&format!("write 1; delete; read -> {marker}"));
-        assert_check_output("register", &deleted, "invalid", "--init '(nil)'");
+        assert_question("register", &deleted, "read:(nil)=absent");
         assert!(check_output("register", Some("(nil)"), deleted.as_bytes()).starts_with("valid"));
 
         let lost = sequential_history(&format!("write 1; read -> {marker}"));
