@@ -2,7 +2,6 @@
 
 use crate::data::{Object, Read};
 use crate::facts::Facts;
-use crate::finding::Finding;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::{Evidence, Value, Verdict};
 
@@ -13,7 +12,7 @@ pub fn check(facts: &Facts<'_>) -> Verdict {
     if !divergences.is_empty() {
         return Verdict::Invalid(divergences);
     }
-    facts.reject_losses(|loss| loss.winner.is_none(), &mut Vec::new())
+    facts.reject_losses(|loss| loss.winner.is_none())
 }
 
 /// Finds two final reads that differ. An unfinished write excuses that, because it may take effect between the reads.
@@ -34,5 +33,5 @@ fn find(key: &Value, object: &Object<'_>) -> Option<Evidence> {
     let reads = [first, second].map(|read| (read.operation.index(), read.value.clone()));
     let evidence =
         Evidence { culprit: None, ..Evidence::new("divergence", key, reads.iter().map(|(index, _)| *index)) };
-    Some(Finding::new(ReplicaAnomaly::Diverged { reads, writes: None }, evidence).evidence().clone())
+    Some(evidence.with_anomaly(ReplicaAnomaly::Diverged { reads, writes: None }))
 }

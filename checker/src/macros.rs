@@ -9,12 +9,3 @@ macro_rules! try_verdict {
         }
     };
 }
-
-/// Implements `check` for a checker that implements `check_with_findings`, by discarding the findings.
-macro_rules! check_without_findings {
-    () => {
-        fn check(&self, history: &History) -> Verdict {
-            self.check_with_findings(history, &mut Vec::new())
-        }
-    };
-}

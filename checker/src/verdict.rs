@@ -7,10 +7,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::data::DataType;
-use crate::finding::{Finding, append_findings};
+pub use crate::finding::Evidence;
 use crate::history::PairingError;
 use crate::linearizable::Engine;
-use crate::{History, Limits, Value};
+use crate::{History, Limits};
 
 /// The reason why a checker could not reach a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -28,45 +28,6 @@ pub enum Cause {
     /// The history lacks the information that the check needs. The string gives the reason.
     #[error("{0}")]
     Undecided(String),
-}
-
-/// A set of operations that is sufficient to show a violation, with a human-readable explanation.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Evidence {
-    /// The standard name of the anomaly, such as `stale-read`, `lost` or `G1c`. It serves as the signature of a
-    /// finding.
-    pub anomaly: String,
-    /// A short description without a final period. Operations appear as `#index`.
-    pub summary: String,
-    /// The invocation indices of the operations involved in the violation, in order.
-    pub operations: Vec<u64>,
-    /// A step-by-step explanation of the violation. Operations appear as `#index`.
-    pub steps: Vec<String>,
-    /// The index of the first operation that cannot be explained, if there is one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub culprit: Option<u64>,
-    /// The values that the culprit could legally have returned.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub legal: Vec<String>,
-    /// The affected key in human-readable form. Empty if the violation concerns the whole history.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub key: String,
-}
-
-impl Evidence {
-    /// Creates evidence without a summary or steps. The last of `operations` is the culprit.
-    pub(crate) fn new(anomaly: &str, key: &Value, operations: impl IntoIterator<Item = u64>) -> Evidence {
-        let operations = Vec::from_iter(operations);
-        let culprit = operations.last().copied();
-        Evidence { anomaly: anomaly.to_owned(), operations, culprit, key: key.to_key_string(), ..Evidence::default() }
-    }
-
-    /// Sorts the operations and removes duplicates. The culprit stays the same.
-    pub(crate) fn sorted(mut self) -> Evidence {
-        self.operations.sort_unstable();
-        self.operations.dedup();
-        self
-    }
 }
 
 /// The result of checking a history.
@@ -101,16 +62,6 @@ impl Verdict {
     /// Creates an unknown verdict for a history that lacks the information that the check needs.
     pub(crate) fn undecided(reason: impl Into<String>) -> Verdict {
         Verdict::Unknown(Cause::Undecided(reason.into()))
-    }
-
-    /// Like [`Verdict::from_violations`], and appends the violations to `findings`.
-    pub(crate) fn from_findings(
-        violations: Vec<Finding>,
-        findings: &mut Vec<Finding>,
-        parse_error: Option<String>,
-        otherwise: Verdict,
-    ) -> Verdict {
-        Verdict::from_violations(append_findings(violations, findings), parse_error, || otherwise)
     }
 
     /// Returns an invalid verdict if there are violations, an unknown verdict if a response was malformed, and
@@ -198,13 +149,6 @@ pub trait Checker: Send + Sync {
 
     /// Returns the verdict for `history`, whose invocations and completions must pair up (see [`History::operations`]).
     fn check(&self, history: &History) -> Verdict;
-
-    /// Returns the same verdict as [`Checker::check`], and appends the typed form of its evidence to `findings`.
-    ///
-    /// Evidence that has no typed form is only in the verdict. The default implementation appends nothing.
-    fn check_with_findings(&self, history: &History, _findings: &mut Vec<Finding>) -> Verdict {
-        self.check(history)
-    }
 
     /// Compares this checker's `verdict` on `history` with that of porcupine-rs. Returns `None` if the verdict is not
     /// about linearizability, or if the `porcupine` feature is off.

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use crate::finding::Finding;
 use crate::verdict::{CrossCheck, catch_panic};
 use crate::{Checker, Evidence, History, Verdict, specification};
 
@@ -14,15 +13,6 @@ pub struct HistoryChecks<'h> {
     pub history: Cow<'h, History>,
     /// The checkers, in the order of their results.
     pub checkers: Vec<Box<dyn Checker>>,
-}
-
-/// The results of a history's checkers.
-#[derive(Default)]
-pub struct Checked {
-    /// The verdict of each checker.
-    pub verdicts: Vec<CheckerResult>,
-    /// The typed form of the evidence in these verdicts.
-    pub findings: Vec<Finding>,
 }
 
 /// The result of a single checker.
@@ -48,21 +38,20 @@ impl CheckerResult {
 
 impl HistoryChecks<'_> {
     /// Runs every checker.
-    pub fn run(&self) -> Checked {
-        let mut checked = Checked::default();
+    pub fn run(&self) -> Vec<CheckerResult> {
+        let mut results = Vec::new();
         for checker in &self.checkers {
-            let verdict = catch_panic(|| checker.check_with_findings(&self.history, &mut checked.findings));
-            checked.verdicts.push(CheckerResult { checker: checker.name().into(), verdict });
+            let verdict = catch_panic(|| checker.check(&self.history));
+            results.push(CheckerResult { checker: checker.name().into(), verdict });
         }
 
         // The other checkers skip the quiet phase, so they cannot vouch for a history whose quiet phase is wrong.
-        let results = &mut checked.verdicts;
         if results.iter().any(|result| result.checker == specification::CHECKER_NAME && result.verdict.is_invalid()) {
             for result in results.iter_mut().filter(|result| result.verdict == Verdict::VALID) {
                 result.verdict = Verdict::vacuous("only the operations before the quiet phase are consistent");
             }
         }
-        checked
+        results
     }
 
     /// Returns the worst result of porcupine-rs for the `results` on linearizability, or `None` if there are none.

@@ -9,12 +9,11 @@ mod reads;
 
 use std::cell::OnceCell;
 
-pub use self::checks::{Checked, CheckerResult, HistoryChecks};
+pub use self::checks::{CheckerResult, HistoryChecks};
 pub use self::evidence::{PassEvidence, ReadEvidence};
 pub use self::faults::{FaultEvidence, FaultProgress};
 use crate::data::{Data, DataType};
 use crate::double_claims::{self, DoubleClaims};
-use crate::finding::Finding;
 use crate::lost_writes::{self, Losses, LostWrite};
 use crate::stale_reads::{self, StaleReads};
 use crate::{Event, History, Kind, Operation, Value, Verdict};
@@ -96,15 +95,15 @@ impl<'h> Facts<'h> {
         })
     }
 
-    /// Returns the verdict on the lost writes for which `is_forbidden` holds, and appends their findings.
-    pub fn reject_losses(&self, is_forbidden: impl Fn(&LostWrite<'h>) -> bool, findings: &mut Vec<Finding>) -> Verdict {
+    /// Returns the verdict on the lost writes for which `is_forbidden` holds.
+    pub fn reject_losses(&self, is_forbidden: impl Fn(&LostWrite<'h>) -> bool) -> Verdict {
         let Some(data) = self.data().filter(|_| self.losses().checked > 0) else {
             return Verdict::vacuous("no final read could have revealed a lost write");
         };
 
         let forbidden = self.losses().lost.iter().filter(|loss| is_forbidden(loss)).take(MAX_COUNTEREXAMPLES);
-        let violations = forbidden.map(|loss| loss.to_finding(data)).collect();
-        Verdict::from_findings(violations, findings, None, Verdict::VALID)
+        let violations = forbidden.map(|loss| loss.to_evidence(data)).collect();
+        Verdict::from_violations(violations, None, || Verdict::VALID)
     }
 
     /// Returns the reads that missed a newer write.

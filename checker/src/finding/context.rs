@@ -8,7 +8,7 @@ const MAX_CHARS: usize = 100;
 /// Maximum number of operations that a sentence lists.
 pub(super) const MAX_LISTED: usize = 8;
 
-/// Optional details for the description of a [`Finding`](super::Finding).
+/// Optional details for the description of an [`Anomaly`](super::Anomaly).
 ///
 /// The default context mentions no nodes or times, and uses general nouns such as "key" and "element".
 #[derive(Clone, Copy, Debug, Default)]

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::context::format_value;
 use super::replicas::{describe_effect, format_nullable_value};
-use super::{Anomaly, Context, Finding, Title};
+use super::{Anomaly, Context, Title};
 use crate::data::{Data, DataType};
 use crate::lost_writes::LostWrite;
 use crate::objects::counter::update_amount;
@@ -27,7 +27,7 @@ enum Effect {
 
 impl LostWrite<'_> {
     /// Describes the loss, which was found in `data`.
-    pub fn to_finding(&self, data: &Data<'_>) -> Finding {
+    pub fn to_evidence(&self, data: &Data<'_>) -> Evidence {
         let object = &data.objects[self.key];
         let write = self.write.index();
         let read = self.read.index();
@@ -58,7 +58,7 @@ impl LostWrite<'_> {
             culprit: Some(read),
             ..Evidence::new("lost", self.key, operations).sorted()
         };
-        Finding::new(Loss { write, read, effect }, evidence)
+        evidence.with_anomaly(Loss { write, read, effect })
     }
 }
 

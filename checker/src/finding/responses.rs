@@ -1,7 +1,7 @@
 //! The finding for a response that the specification of a service rules out.
 
 use super::context::format_value;
-use super::{Anomaly, Context, Finding, Title};
+use super::{Anomaly, Context, Title};
 use crate::specification::request_name;
 use crate::{Evidence, Operation, Value};
 
@@ -16,7 +16,7 @@ struct WrongResponse {
 }
 
 /// Describes the response to the last of `operations`, which fits none of the `states` that the earlier ones can leave.
-pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Finding {
+pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Evidence {
     let key = operations.last().expect("an operation got the response").key();
     let requests: Vec<_> = operations.iter().map(|operation| (operation.index(), describe(operation))).collect();
 
@@ -24,7 +24,7 @@ pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) 
         steps: requests.iter().map(|(index, text)| format!("#{index} {text}")).collect(),
         ..Evidence::new("wrong-response", key, operations.iter().map(Operation::index))
     };
-    Finding::new(WrongResponse { requests, states }, evidence)
+    evidence.with_anomaly(WrongResponse { requests, states })
 }
 
 /// Returns text such as `(claim "a") was acknowledged`.

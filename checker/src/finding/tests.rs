@@ -12,13 +12,12 @@ use crate::{Checker, Linearizable, Value, Verdict, linearizable, models};
 /// Returns the name and description of the first finding. Events are separated by semicolons and are 1 ms apart.
 fn describe_first_finding(checker: &dyn Checker, events: &str) -> (&'static str, String) {
     let history = parse_history(&events.replace(';', "\n"));
-    let mut findings = Vec::new();
-    let verdict = checker.check_with_findings(&history, &mut findings);
-    assert_eq!(verdict, checker.check(&history));
-    assert_eq!(verdict, Verdict::Invalid(findings.iter().map(|finding| finding.evidence().clone()).collect()));
+    let Verdict::Invalid(violations) = checker.check(&history) else { panic!("the history is invalid") };
+    assert!(violations.iter().all(|evidence| evidence.typed.is_some()), "{violations:?}");
+    let anomaly = violations[0].typed.as_ref().expect("every violation is typed");
     let operations = history.operations().expect("the history is well formed");
     let context = Context::default().with_operations(&operations);
-    (findings[0].title(&context).name, findings[0].describe(&context))
+    (anomaly.title(&context).name, anomaly.describe(&violations[0].key, &context))
 }
 
 fn describe_register_finding(events: &str) -> (&'static str, String) {

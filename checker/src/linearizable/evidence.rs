@@ -210,7 +210,7 @@ fn describe_violation<S: Specification>(
         steps,
         culprit: Some(culprit.index),
         legal,
-        key: String::new(),
+        ..Evidence::default()
     }
 }
 

@@ -11,6 +11,7 @@
 //!
 //! If a search is hard, `linear_pass` looks for a violation that needs no search.
 
+mod anomalies;
 mod by_name;
 mod call;
 #[cfg(feature = "porcupine")]
@@ -46,11 +47,9 @@ mod visited;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::finding::Finding;
-use crate::finding::order::NoValidOrder;
 use crate::limits::Budget;
 use crate::models::{Calls, KnownObject, Specification, Undecodable};
-use crate::{Cause, Checker, Evidence, History, Operation, Verdict};
+use crate::{Cause, Checker, Evidence, History, Verdict};
 
 pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, register};
 pub(crate) use by_name::{parse_initial, split_map};
@@ -168,31 +167,6 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
             }
         }
         Ok(result)
-    }
-
-    /// Replaces the summary of a small counterexample with the description of its anomaly.
-    fn summarize(&self, object_history: &ObjectHistory<'_>, evidence: &mut Evidence) {
-        if evidence.operations.len() > evidence::MAX_LISTED_OPS {
-            return;
-        }
-        let operations = object_history.find_operations(&evidence.operations);
-        if let Some(finding) = self.to_finding(&operations, evidence) {
-            evidence.summary = finding.summary();
-        }
-    }
-
-    /// Returns the typed form of `evidence`. `operations` includes all operations that the evidence lists.
-    pub(crate) fn to_finding(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        let describe_op = |operation: &Operation<'_>| {
-            let (op, ret) = self.specification.decode(operation).ok()??;
-            Some(self.specification.say(&op, ret.as_ref()))
-        };
-        self.specification.classify(operations, evidence).or_else(|| {
-            Some(Finding::from_rendered_evidence(
-                NoValidOrder::from_evidence(operations, evidence, &describe_op)?,
-                evidence.clone(),
-            ))
-        })
     }
 
     fn check_with_best_engine(
@@ -368,16 +342,13 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
         let split = try_verdict!(SplitHistory::new(history, &self.specification, &budget));
-        check_objects(split.len(), &budget, &|index, budget, is_nonvacuous| {
+        let mut verdict = check_objects(split.len(), &budget, &|index, budget, is_nonvacuous| {
             self.check_object(&split.object_history(index), budget, is_nonvacuous)
-        })
-    }
+        });
+        drop(split);
 
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let verdict = self.check(history);
-        if let Verdict::Invalid(all_evidence) = &verdict {
-            let operations = history.operations().unwrap_or_default();
-            findings.extend(all_evidence.iter().filter_map(|evidence| self.to_finding(&operations, evidence)));
+        if let Verdict::Invalid(violations) = &mut verdict {
+            self.attach_anomalies(history, violations);
         }
         verdict
     }

@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 
 use super::Linearizable;
-use crate::finding::Finding;
 use crate::models::register::{Register, RegisterOp, RegisterRet};
 use crate::models::{Call, Calls, DecodedOp, Model, RegisterSpec, Specification, Undecodable};
 use crate::{Checker, Event, History, Kind, Operation, Value, Verdict};
@@ -65,6 +64,7 @@ impl WithRejections {
                         format!("#{rejection} was rejected, although its condition held for the initial value");
                     evidence.steps = vec![format!("no write could have taken effect before #{rejection}")];
                     evidence.summary = reason;
+                    evidence.typed = None;
                 }
             }
         }
@@ -79,10 +79,6 @@ impl Checker for WithRejections {
 
     fn check(&self, history: &History) -> Verdict {
         self.check_rejections(history, self.0.check(history))
-    }
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        self.check_rejections(history, self.0.check_with_findings(history, findings))
     }
 }
 

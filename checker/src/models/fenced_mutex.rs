@@ -5,10 +5,12 @@
 //! stricter. A process that waited for the lock must get a larger token than the previous holder, even if the two
 //! requests were concurrent.
 
+use std::sync::Arc;
+
 use super::mutex::MutexRet::{Done, Refused};
 use super::mutex::{Mutex, MutexOp, MutexSpec};
 use super::{DecodedOp, Model, Specification, Undecodable};
-use crate::finding::Finding;
+use crate::finding::Anomaly;
 use crate::{Evidence, Operation, Outcome};
 
 /// The state of a fenced lock: its holder and the most recently issued token.
@@ -93,7 +95,7 @@ impl Specification for FencedMutexSpec {
         ret.is_some()
     }
 
-    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
+    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
         UNFENCED_SPEC.classify(operations, evidence)
     }
 

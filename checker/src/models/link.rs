@@ -1,8 +1,10 @@
 //! The target of a link. Unlike a [`Register`], a link must exist before it is updated, and every refusal needs a reason.
 
+use std::sync::Arc;
+
 use super::register::{Register, RegisterOp, RegisterRet};
 use super::{DecodedOp, Model, NilReads, RegisterSpec, Specification, Undecodable};
-use crate::finding::Finding;
+use crate::finding::Anomaly;
 use crate::{Evidence, Operation, Value};
 
 /// The two objects that the link shortener's specification can describe.
@@ -69,7 +71,7 @@ impl Specification for LinkSpec {
         REGISTER.say(op, ret)
     }
 
-    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
+    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
         REGISTER.classify(operations, evidence)
     }
 

@@ -20,12 +20,13 @@ pub mod stack;
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::Arc;
 
 pub use call::{Call, PENDING};
 pub use near_linear::{Decision, KnownObject, RegisterStep};
 pub use register::{NilReads, RegisterSpec};
 
-use crate::finding::Finding;
+use crate::finding::Anomaly;
 use crate::{Evidence, Operation, Value};
 
 /// The state of a sequential object.
@@ -141,9 +142,9 @@ pub trait Specification: Send + Sync {
     fn say(&self, op: &<Self::Model as Model>::Op, ret: Option<&<Self::Model as Model>::Ret>) -> String;
 
     /// Identifies the kind of anomaly in a counterexample. `operations` includes all operations that `evidence` lists.
-    /// Only the built-in models can create a finding.
+    /// Only the built-in models have typed anomalies.
     #[doc(hidden)]
-    fn classify(&self, _operations: &[Operation<'_>], _evidence: &Evidence) -> Option<Finding> {
+    fn classify(&self, _operations: &[Operation<'_>], _evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
         None
     }
 

@@ -2,8 +2,10 @@
 //!
 //! The Knossos model has no owner, so any process may release the lock. This model can also track the owner.
 
+use std::sync::Arc;
+
 use super::{DecodedOp, Model, Specification, Undecodable};
-use crate::finding::{Finding, locks};
+use crate::finding::{Anomaly, locks};
 use crate::{Evidence, Operation};
 
 /// The process that holds the lock, if any. A lock without owners always records process 0.
@@ -90,11 +92,11 @@ impl Specification for MutexSpec {
         ret.is_some()
     }
 
-    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
+    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
         if !self.owners {
             return None;
         }
-        Some(Finding::from_rendered_evidence(locks::classify(operations, evidence)?, evidence.clone()))
+        Some(Arc::new(locks::classify(operations, evidence)?))
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&MutexRet>) -> String {

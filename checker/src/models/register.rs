@@ -4,11 +4,12 @@
 //! a create must not be refused while the register has the value that it expects.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::link::LinkKind;
 use super::{Calls, DecodedOp, Model, RegisterStep, Specification, Undecodable};
 use crate::collect_map::CollectMap;
-use crate::finding::{Finding, registers};
+use crate::finding::{Anomaly, registers};
 use crate::specification::is_quiet;
 use crate::{Evidence, Operation, Value};
 
@@ -212,8 +213,8 @@ impl Specification for RegisterSpec {
         ret.is_some() && (op.observed_value(ret).is_some() || *op == RegisterOp::Delete)
     }
 
-    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        Some(Finding::from_rendered_evidence(registers::classify(self, operations, evidence)?, evidence.clone()))
+    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
+        Some(Arc::new(registers::classify(self, operations, evidence)?))
     }
 
     fn say(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> String {

@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::finding::Finding;
 use crate::finding::data::AuctionAnomaly;
 use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
@@ -94,30 +93,28 @@ impl Checker for Auction {
         "auction"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let (items, decode_error) = try_verdict!(group_by_item(history).map_err(Verdict::undecided));
         let mut violations = Vec::new();
         for (key, item) in &items {
             let start_index = if self.linearizable { 0 } else { self.settled_from };
             if let Some(winner) = item.find_phantom_winner() {
-                violations.push(build_finding("phantom", key, &winner));
+                violations.push(build_evidence("phantom", key, &winner));
             }
             if let Some(winners) = item.find_conflicting_winners(start_index) {
-                violations.push(build_finding("two-winners", key, &winners));
+                violations.push(build_evidence("two-winners", key, &winners));
             }
             if self.linearizable
                 && let Some(bids) = item.find_ignored_higher_bid()
             {
-                violations.push(build_finding("outbid", key, &bids));
+                violations.push(build_evidence("outbid", key, &bids));
             }
         }
         let pass = Verdict::vacuous_if(
             items.values().all(|item| item.winners.len() < 2),
             "no item had its winner announced twice",
         );
-        Verdict::from_findings(violations, findings, decode_error, pass)
+        Verdict::from_violations(violations, decode_error, || pass)
     }
 }
 
@@ -132,7 +129,7 @@ pub fn winners(history: &History) -> Result<Vec<usize>, String> {
     Ok(sold_items.map(|item| item.winners.iter().map(|(winner, _)| winner).collect::<BTreeSet<_>>().len()).collect())
 }
 
-fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) -> Finding {
+fn build_evidence(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) -> Evidence {
     let describe = |(amount, operation): &(i64, Operation<'_>)| {
         let node = operation.invocation().node.unwrap_or("somebody");
         match operation.f() {
@@ -152,7 +149,7 @@ fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'
         ..Evidence::new(anomaly_name, item, entries.iter().map(|(index, _)| *index))
     };
     evidence.operations.sort_unstable();
-    Finding::new(anomaly, evidence)
+    evidence.with_anomaly(anomaly)
 }
 
 #[cfg(test)]

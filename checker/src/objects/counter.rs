@@ -10,7 +10,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::data::DataType;
-use crate::finding::Finding;
 use crate::finding::data::{CounterAnomaly, Updates};
 use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
@@ -93,7 +92,7 @@ impl Counter {
         key: &Value,
         adds: &[CounterUpdate<'_>],
         reads: &[ObservedRead<'_>],
-    ) -> (Vec<Finding>, Option<u64>) {
+    ) -> (Vec<Evidence>, Option<u64>) {
         let mut violations = Vec::new();
         let mut undecided_read = None;
         let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at(), add.amount)).collect());
@@ -119,7 +118,7 @@ impl Counter {
             let lower_bound = if self.may_lag && !is_final_read { i128::MIN } else { lower_bound };
             if read_value < lower_bound || read_value > upper_bound {
                 let anomaly = if read_value < lower_bound { "below-lower-bound" } else { "above-upper-bound" };
-                violations.push(self.build_finding(
+                violations.push(self.build_evidence(
                     anomaly,
                     key,
                     adds,
@@ -139,7 +138,7 @@ impl Counter {
                     Some(sums) if sums.contains(&read_value) => {}
                     Some(sums) => {
                         let legal_ranges: Vec<(i128, i128)> = sums.iter().take(16).map(|&sum| (sum, sum)).collect();
-                        violations.push(self.build_finding(
+                        violations.push(self.build_evidence(
                             "inexact-final-read",
                             key,
                             adds,
@@ -184,7 +183,7 @@ impl Counter {
         Some(sums)
     }
 
-    fn build_finding(
+    fn build_evidence(
         &self,
         anomaly_name: &str,
         key: &Value,
@@ -192,7 +191,7 @@ impl Counter {
         read: &Operation<'_>,
         read_value: i128,
         legal_ranges: &[(i128, i128)],
-    ) -> Finding {
+    ) -> Evidence {
         let is_too_low = anomaly_name == "below-lower-bound";
         // The evidence lists only the updates that contribute to the violated bound.
         let affects_bound = |add: &&CounterUpdate<'_>| {
@@ -234,8 +233,7 @@ impl Counter {
             legal: legal_ranges,
             ..Evidence::new(anomaly_name, key, other_adds.chain([index]))
         };
-        Finding::new(anomaly, evidence)
-            .allow_stale_reads_until(self.settled_from.filter(|_| self.may_lag && is_too_low))
+        evidence.with_anomaly(anomaly).allow_stale_reads_until(self.settled_from.filter(|_| self.may_lag && is_too_low))
     }
 }
 
@@ -262,9 +260,7 @@ impl Checker for Counter {
         Linearizable::new(CounterSpec { initial: self.initial }).cross_check(&history, verdict)
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let mut ops_by_key: BTreeMap<&Value, (Vec<CounterUpdate<'_>>, Vec<ObservedRead<'_>>)> = BTreeMap::new();
         let mut decode_error = None;
@@ -303,7 +299,7 @@ impl Checker for Counter {
         };
         let reason = decode_error.or_else(|| first_undecided_read.map(too_many_sums_message));
         let pass = Verdict::vacuous_if(ops_by_key.values().all(|(_, reads)| reads.is_empty()), "no read succeeded");
-        Verdict::from_findings(violations, findings, reason, pass)
+        Verdict::from_violations(violations, reason, || pass)
     }
 }
 

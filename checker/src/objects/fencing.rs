@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::regression::{find_duplicate, find_regression};
 use crate::data::DataType;
-use crate::finding::Finding;
 use crate::finding::locks::{IndexedToken, LockAnomaly};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Value, Verdict};
@@ -107,13 +106,13 @@ impl<'h> KeyHistories<'h> {
     }
 }
 
-fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BTreeSet<i64>) -> Vec<Finding> {
+fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BTreeSet<i64>) -> Vec<Evidence> {
     let mut violations = Vec::new();
     if let Some((newest_op, stale_op)) =
         find_regression(&key_history.write_tokens, false, |op| (op.operation, op.token))
     {
         let anomaly = LockAnomaly::StaleToken { newest: newest_op.indexed_token(), stale: stale_op.indexed_token() };
-        violations.push(build_finding("stale-token-accepted", anomaly, key, &[newest_op, stale_op]));
+        violations.push(build_evidence("stale-token-accepted", anomaly, key, &[newest_op, stale_op]));
     }
     let duplicate = find_duplicate(&key_history.acquisitions, |op| op.token);
     let token_regression = find_regression(&key_history.acquisitions, true, |op| (op.operation, op.token))
@@ -122,7 +121,7 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BT
         token_regression.or(duplicate.map(|pair| ("token-given-twice", pair)))
     {
         let anomaly = LockAnomaly::TokenReused { first: first.indexed_token(), second: second.indexed_token() };
-        violations.push(build_finding(anomaly_name, anomaly, key, &[first, second]));
+        violations.push(build_evidence(anomaly_name, anomaly, key, &[first, second]));
     }
     let own_tokens: BTreeSet<i64> = key_history.acquisitions.iter().map(|op| op.token).collect();
     let is_foreign =
@@ -133,12 +132,12 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BT
         .find(|(refused, newest_token)| *newest_token <= refused.token || is_foreign(newest_token))
     {
         let anomaly = LockAnomaly::WronglyRejected { write: refused.indexed_token(), newest: *newest_token };
-        violations.push(build_finding("bogus-refusal", anomaly, key, &[refused]));
+        violations.push(build_evidence("bogus-refusal", anomaly, key, &[refused]));
     }
     violations
 }
 
-fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&TokenOp<'_>]) -> Finding {
+fn build_evidence(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&TokenOp<'_>]) -> Evidence {
     let describe = |op: &&TokenOp<'_>| {
         let TokenOp { operation, token } = op;
         let newest_token = operation.response().and_then(Value::as_refused).and_then(Value::as_int);
@@ -154,7 +153,7 @@ fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&
         steps: ops.iter().map(describe).collect(),
         ..Evidence::new(anomaly_name, key, ops.iter().map(|op| op.operation.index()))
     };
-    Finding::new(anomaly, evidence)
+    evidence.with_anomaly(anomaly)
 }
 
 impl Checker for Fencing {
@@ -166,13 +165,11 @@ impl Checker for Fencing {
         Some(DataType::Register)
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let KeyHistories { by_key: histories, decode_error, .. } = try_verdict!(KeyHistories::from_history(history));
         let issued_tokens =
             histories.values().flat_map(|key_history| &key_history.acquisitions).map(|op| op.token).collect();
-        let violations: Vec<Finding> =
+        let violations: Vec<Evidence> =
             histories.iter().flat_map(|(key, key_history)| find_violations(key, key_history, &issued_tokens)).collect();
         let has_comparable_tokens =
             |key_history: &KeyHistory<'_>| key_history.write_tokens.len() > 1 || key_history.acquisitions.len() > 1;
@@ -180,7 +177,7 @@ impl Checker for Fencing {
             !histories.values().any(has_comparable_tokens),
             "no two responses contain tokens that can be compared",
         );
-        Verdict::from_findings(violations, findings, decode_error, pass)
+        Verdict::from_violations(violations, decode_error, || pass)
     }
 }
 

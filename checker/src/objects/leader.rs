@@ -13,7 +13,6 @@
 use std::collections::BTreeMap;
 
 use super::regression::find_regression;
-use crate::finding::Finding;
 use crate::finding::locks::{JobRun, JobRunConflict, LeaderAnomaly};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
@@ -80,7 +79,7 @@ fn find_conflict<'a, 'h>(
     })
 }
 
-fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Finding> {
+fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Evidence> {
     let regression_of = |number_of: fn(&LeaderAction<'_>) -> i64| {
         find_regression(acts, false, |act| (act.operation, number_of(act))).map(Into::into)
     };
@@ -94,10 +93,10 @@ fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Finding> {
         (JobRunConflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true)),
         (JobRunConflict::LowerNumber, regression_of(|act| act.number)),
     ];
-    conflicts.into_iter().filter_map(|(conflict, pair)| Some(build_finding(conflict, pair?))).collect()
+    conflicts.into_iter().filter_map(|(conflict, pair)| Some(build_evidence(conflict, pair?))).collect()
 }
 
-fn build_finding(conflict: JobRunConflict, pair: [&LeaderAction<'_>; 2]) -> Finding {
+fn build_evidence(conflict: JobRunConflict, pair: [&LeaderAction<'_>; 2]) -> Evidence {
     let anomaly_name = match conflict {
         JobRunConflict::SameNumber => "duplicated",
         JobRunConflict::LowerNumber => "went-back",
@@ -123,7 +122,7 @@ fn build_finding(conflict: JobRunConflict, pair: [&LeaderAction<'_>; 2]) -> Find
         steps: pair.iter().map(describe).collect(),
         ..Evidence::new(anomaly_name, &Value::Nil, pair.map(LeaderAction::index))
     };
-    Finding::new(LeaderAnomaly { conflict, runs }, evidence)
+    evidence.with_anomaly(LeaderAnomaly { conflict, runs })
 }
 
 impl Checker for Leader {
@@ -131,12 +130,10 @@ impl Checker for Leader {
         "leader"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let (acts, decode_error) = try_verdict!(parse_acts(history));
         let pass = Verdict::vacuous_if(acts.len() < 2, "fewer than two `act` operations succeeded");
-        Verdict::from_findings(find_violations(&acts), findings, decode_error, pass)
+        Verdict::from_violations(find_violations(&acts), decode_error, || pass)
     }
 }
 

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
-use crate::finding::Finding;
 use crate::finding::processes::MailboxAnomaly;
 use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
@@ -61,7 +60,7 @@ fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]>
 }
 
 /// Checks one read for phantom and reordered messages.
-fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str, &'h Value)]) -> Option<Finding> {
+fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str, &'h Value)]) -> Option<Evidence> {
     let (read_index, owner) = (read.index(), read.node());
     let mut first_arrivals: Vec<Operation<'_>> = Vec::new();
     let mut seen_messages = std::collections::BTreeSet::new();
@@ -81,14 +80,14 @@ fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str,
                     sender: (*sender_name).to_owned(),
                     message: (*message).clone(),
                 };
-                return Some(build_finding("phantom", anomaly, &[], read));
+                return Some(build_evidence("phantom", anomaly, &[], read));
             }
         }
     }
     let [later_send, earlier_send] = find_reordering(&first_arrivals)?;
     let sender = earlier_send.invocation().node?.to_owned();
     let sends = [earlier_send, later_send].map(|send| (send.index(), send.argument().clone()));
-    Some(build_finding(
+    Some(build_evidence(
         "reordered",
         MailboxAnomaly::Reordered { read: read_index, sender, sends },
         &[earlier_send, later_send],
@@ -96,12 +95,12 @@ fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str,
     ))
 }
 
-fn build_finding(
+fn build_evidence(
     anomaly_name: &str,
     anomaly: MailboxAnomaly,
     sends: &[Operation<'_>],
     read: &Operation<'_>,
-) -> Finding {
+) -> Evidence {
     let describe = |send: &Operation<'_>| {
         let node = send.invocation().node.unwrap_or("a node");
         format!("#{}: {node} sent {}", send.index(), send.argument())
@@ -119,7 +118,7 @@ fn build_finding(
         key: read.node().to_owned(),
         ..Evidence::new(anomaly_name, &Value::Nil, sends.iter().chain([read]).map(Operation::index))
     };
-    Finding::new(anomaly, evidence)
+    evidence.with_anomaly(anomaly)
 }
 
 impl Checker for Mailbox {
@@ -127,9 +126,7 @@ impl Checker for Mailbox {
         "mailbox"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let send_index = index_sends(&operations);
         if send_index.len() < operations.iter().filter(|operation| operation.f() == "send").count() {
@@ -147,7 +144,7 @@ impl Checker for Mailbox {
             violations.extend(check_read(&read, &send_index, &entries));
         }
         let pass = Verdict::vacuous_if(!any_order_checked, "no mailbox contained two messages");
-        Verdict::from_findings(violations, findings, decode_error, pass)
+        Verdict::from_violations(violations, decode_error, || pass)
     }
 }
 

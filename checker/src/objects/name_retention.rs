@@ -11,7 +11,6 @@
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
-use crate::finding::Finding;
 use crate::finding::processes::NameAnomaly;
 use crate::registers::monotonic::stop_positions_by_node;
 use crate::{Checker, Evidence, History, Operation, Value, Verdict};
@@ -75,7 +74,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
 }
 
 /// Finds a response that reports a different holder, or no holder, while the confirmed holder is definitely alive.
-fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
+fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Evidence> {
     holders.iter().find_map(|holder| {
         let start_position = operations.partition_point(|operation| operation.invoked_at() < holder.claim.invoked_at());
         let is_holder_alive = |later_op: &&Operation<'_>| holder.is_alive_at(Some(later_op.invoked_at()));
@@ -84,19 +83,19 @@ fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]
             is_other_holder && holder.was_confirmed_before(later_op) && holder.is_alive_at(later_op.completed_at())
         })?;
         let anomaly = if reported_holder(later_op) == Some(&Value::Nil) { "lost-name" } else { "taken-name" };
-        Some(build_finding(anomaly, holder, later_op, "the holder's node was not stopped in between"))
+        Some(build_evidence(anomaly, holder, later_op, "the holder's node was not stopped in between"))
     })
 }
 
 /// Finds a read after the quiet period that reports a dead process, or that reports no holder although one must have
 /// survived.
-fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
+fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Evidence> {
     reads.iter().find_map(|read| {
         let process = reported_holder(read)?;
         if process.is_nil() {
             let all_alive = holders.iter().all(|holder| holder.is_alive_at(read.completed_at()));
             let holder = holders.iter().find(|holder| all_alive && holder.was_confirmed_before(read))?;
-            return Some(build_finding(
+            return Some(build_evidence(
                 "lost-name",
                 holder,
                 read,
@@ -109,7 +108,7 @@ fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) ->
                 holder.confirmed_by.is_some_and(|confirmation| confirmation.completed_at() < holder.stopped_at);
             holder.process == process && died_before_read && held_name
         })?;
-        Some(build_finding(
+        Some(build_evidence(
             "dead-holder",
             dead_holder,
             read,
@@ -118,7 +117,7 @@ fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) ->
     })
 }
 
-fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'_>, middle_step: &str) -> Finding {
+fn build_evidence(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'_>, middle_step: &str) -> Evidence {
     let (process, name) = (holder.process, later_op.key());
     let (first_index, last_index) =
         (holder.confirmed_by.map_or(holder.claim.index(), |confirmation| confirmation.index()), later_op.index());
@@ -149,7 +148,7 @@ fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'
         ],
         ..Evidence::new(anomaly_name, name, [first_index, last_index])
     };
-    Finding::new(anomaly, evidence)
+    evidence.with_anomaly(anomaly)
 }
 
 impl Checker for NameRetention {
@@ -157,9 +156,7 @@ impl Checker for NameRetention {
         "kept-names"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
         let ops_by_name = operations.iter().map(|operation| (operation.key(), *operation)).collect_groups();
@@ -176,7 +173,7 @@ impl Checker for NameRetention {
             });
         }
         let pass = Verdict::vacuous_if(!any_name_checked, "no name was looked up after a process had registered it");
-        Verdict::from_findings(violations, findings, None, pass)
+        Verdict::from_violations(violations, None, || pass)
     }
 }
 

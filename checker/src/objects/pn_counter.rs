@@ -8,7 +8,6 @@
 use std::collections::BTreeSet;
 
 use crate::data::DataType;
-use crate::finding::Finding;
 use crate::objects::counter::{Counter, update_amount};
 use crate::{Checker, History, Operation, Outcome, Verdict};
 
@@ -39,9 +38,7 @@ impl Checker for PnCounter {
         Some(DataType::Counter)
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let last_update = last_update_position(&operations);
         let is_before_settling = |operation: &Operation<'_>| match self.settled_from {
@@ -57,7 +54,7 @@ impl Checker for PnCounter {
         }
         let kept_events = history.events().enumerate().filter(|(position, _)| !dropped_events.contains(position));
         let history = kept_events.map(|(_, event)| event).collect();
-        Counter { initial: self.initial, settled_from: Some(0), may_lag: false }.check_with_findings(&history, findings)
+        Counter { initial: self.initial, settled_from: Some(0), may_lag: false }.check(&history)
     }
 }
 

@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::finding::Finding;
 use crate::finding::processes::{MemberAnomaly, MemberProblem};
 use crate::registers::monotonic::stop_positions_by_node;
 use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
@@ -99,9 +98,9 @@ impl Presence {
         read: &FinalRead<'h>,
         members: &BTreeMap<&'h Value, Member<'h>>,
         stops_by_node: &BTreeMap<&str, Vec<usize>>,
-    ) -> Option<Finding> {
+    ) -> Option<Evidence> {
         if let Some(unknown_member) = read.members.iter().find(|member| !members.contains_key(*member)) {
-            return Some(build_finding(
+            return Some(build_evidence(
                 "phantom",
                 unknown_member,
                 MemberProblem::NeverJoined { attempts: Vec::new() },
@@ -118,18 +117,18 @@ impl Presence {
                 (MemberStatus::Gone(reason), true) => ("dead-member", reason),
                 _ => return None,
             };
-            Some(build_finding(anomaly_name, name, problem, &member.operations().collect::<Vec<_>>(), read))
+            Some(build_evidence(anomaly_name, name, problem, &member.operations().collect::<Vec<_>>(), read))
         })
     }
 }
 
-fn build_finding(
+fn build_evidence(
     anomaly_name: &str,
     member: &Value,
     problem: MemberProblem,
     related_ops: &[Operation<'_>],
     read: &FinalRead<'_>,
-) -> Finding {
+) -> Evidence {
     let death_step = match &problem {
         MemberProblem::Died { node, .. } => Some(format!("{node} was then stopped, which killed {member}")),
         _ => None,
@@ -143,7 +142,7 @@ fn build_finding(
         steps: related_ops.iter().map(describe).chain(death_step).collect(),
         ..Evidence::new(anomaly_name, read.operation.key(), operations)
     };
-    Finding::new(MemberAnomaly { member: member.clone(), read: read.operation.index(), problem }, evidence)
+    evidence.with_anomaly(MemberAnomaly { member: member.clone(), read: read.operation.index(), problem })
 }
 
 impl Checker for Presence {
@@ -151,9 +150,7 @@ impl Checker for Presence {
         "presence"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let groups = try_verdict!(collect_groups(&operations).map_err(Verdict::undecided));
         let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
@@ -177,13 +174,13 @@ impl Checker for Presence {
                     other_read: differing_read.operation.index(),
                     is_in_other_read: differing_read.members.contains(member),
                 };
-                Some(build_finding("divergence", member, problem, &[differing_read.operation], &read))
+                Some(build_evidence("divergence", member, problem, &[differing_read.operation], &read))
             };
             violations.extend(violation.or_else(find_divergence));
             first_reads.entry(key).or_insert(read);
         }
         let pass = Verdict::vacuous_if(first_reads.is_empty(), "no group was read after the settle time");
-        Verdict::from_findings(violations, findings, decode_error, pass)
+        Verdict::from_violations(violations, decode_error, || pass)
     }
 }
 

@@ -7,7 +7,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::Finding;
 use crate::finding::processes::PlacementAnomaly;
 use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
@@ -25,7 +24,7 @@ fn check_lookup(
     nodes: &[Value],
     start_op: Option<&Operation<'_>>,
     first_lookup: Option<&(Operation<'_>, &[Value])>,
-) -> Option<Finding> {
+) -> Option<Evidence> {
     let index = lookup.index();
     let (anomaly_name, anomaly, operations) = match (nodes, start_op.map(Operation::index), first_lookup) {
         ([], Some(start), _) => {
@@ -38,7 +37,7 @@ fn check_lookup(
         ([] | [_], ..) => return None,
         _ => ("runs-twice", PlacementAnomaly::RunsTwice { lookup: index, nodes: nodes.to_vec() }, vec![index]),
     };
-    Some(Finding::new(anomaly, Evidence::new(anomaly_name, lookup.key(), operations)))
+    Some(Evidence::new(anomaly_name, lookup.key(), operations).with_anomaly(anomaly))
 }
 
 impl Checker for RunsOnce {
@@ -46,9 +45,7 @@ impl Checker for RunsOnce {
         "runs-once"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let (mut violations, mut decode_error) = (Vec::new(), None);
         let mut starts: BTreeMap<&Value, Operation<'_>> = BTreeMap::new();
@@ -71,7 +68,7 @@ impl Checker for RunsOnce {
             first_lookups.entry(key).or_insert((*operation, nodes));
         }
         let pass = Verdict::vacuous_if(first_lookups.is_empty(), "no process was located after the settle time");
-        Verdict::from_findings(violations, findings, decode_error, pass)
+        Verdict::from_violations(violations, decode_error, || pass)
     }
 }
 

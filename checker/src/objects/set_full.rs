@@ -12,7 +12,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::data::DataType;
-use crate::finding::Finding;
 use crate::finding::data::{SetAnomaly, SetProblem};
 use crate::history::{PairingError, Span};
 use crate::{Checker, Evidence, History, Operation, Value, Verdict, sort};
@@ -246,7 +245,13 @@ impl Counts {
 }
 
 impl Element {
-    fn build_finding(&self, anomaly_name: &str, problem: SetProblem, read_index: u64, related_ops: &[u64]) -> Finding {
+    fn build_evidence(
+        &self,
+        anomaly_name: &str,
+        problem: SetProblem,
+        read_index: u64,
+        related_ops: &[u64],
+    ) -> Evidence {
         let operations = sort::unique(related_ops.iter().copied().chain([read_index]));
         let describe = |index: Option<u64>, text: &str| index.map(|index| format!("#{index} {text}"));
         let is_acknowledged = self.known.is_some() && self.known == self.added;
@@ -265,54 +270,53 @@ impl Element {
             key: self.key.clone(),
             ..Evidence::new(anomaly_name, &Value::Nil, operations)
         };
-        Finding::new(SetAnomaly { element: self.element.clone(), read: read_index, problem }, evidence)
+        evidence.with_anomaly(SetAnomaly { element: self.element.clone(), read: read_index, problem })
     }
 
     /// Returns the violations that involve this element.
-    fn violations(&self, linearizable: bool) -> Vec<Finding> {
+    fn violations(&self, linearizable: bool) -> Vec<Evidence> {
         let report_missing_element = |anomaly_name, reappears| {
             let (add_index, known_index) = (self.added?, self.known?);
-            Some(self.build_finding(
+            Some(self.build_evidence(
                 anomaly_name,
                 SetProblem::Missing { add: add_index, confirmed_by: known_index, reappears },
                 self.last_absent?,
                 &[add_index, known_index],
             ))
         };
-        let outcome_finding = match self.fate {
+        let outcome_evidence = match self.fate {
             ElementOutcome::Lost => report_missing_element("lost", self.last_present > self.last_absent),
             ElementOutcome::Stable if linearizable && self.stale_for.is_some() => {
                 report_missing_element("stale-read", true)
             }
             ElementOutcome::Phantom => {
-                self.known.map(|read| self.build_finding("phantom", SetProblem::Phantom, read, &[]))
+                self.known.map(|read| self.build_evidence("phantom", SetProblem::Phantom, read, &[]))
             }
             ElementOutcome::FailedButVisible => (self.added.zip(self.last_present)).map(|(add_index, read)| {
-                self.build_finding("failed-but-visible", SetProblem::Failed { add: add_index }, read, &[add_index])
+                self.build_evidence("failed-but-visible", SetProblem::Failed { add: add_index }, read, &[add_index])
             }),
             _ => None,
         };
-        let duplicate_finding =
-            self.duplicated_in.map(|read| self.build_finding("duplicated", SetProblem::Duplicated, read, &[]));
-        outcome_finding.into_iter().chain(duplicate_finding).collect()
+        let duplicate_evidence =
+            self.duplicated_in.map(|read| self.build_evidence("duplicated", SetProblem::Duplicated, read, &[]));
+        outcome_evidence.into_iter().chain(duplicate_evidence).collect()
     }
 }
 
 impl Report {
     /// Returns the verdict for these outcomes. If `linearizable` is set, stale elements are violations.
     pub fn verdict(&self, linearizable: bool) -> Verdict {
-        self.verdict_with_findings(SetFull { linearizable, settled_from: None }, &mut Vec::new())
+        self.verdict_for(SetFull { linearizable, settled_from: None })
     }
 
-    fn verdict_with_findings(&self, checker: SetFull, findings: &mut Vec<Finding>) -> Verdict {
+    fn verdict_for(&self, checker: SetFull) -> Verdict {
         let SetFull { linearizable, settled_from } = checker;
-        let mut violations: Vec<Finding> = Vec::new();
-        for finding in self.elements.iter().flat_map(|element| element.violations(linearizable)) {
-            let anomaly = &finding.evidence().anomaly;
-            if violations.iter().filter(|other| other.evidence().anomaly == *anomaly).count() < MAX_REPORTS_PER_ANOMALY
-            {
+        let mut violations: Vec<Evidence> = Vec::new();
+        for evidence in self.elements.iter().flat_map(|element| element.violations(linearizable)) {
+            let anomaly = &evidence.anomaly;
+            if violations.iter().filter(|other| other.anomaly == *anomaly).count() < MAX_REPORTS_PER_ANOMALY {
                 let may_lag = !linearizable && anomaly == "lost";
-                violations.push(finding.allow_stale_reads_until(settled_from.filter(|_| may_lag)));
+                violations.push(evidence.allow_stale_reads_until(settled_from.filter(|_| may_lag)));
             }
         }
         let parse_error =
@@ -321,7 +325,7 @@ impl Report {
             0 => Verdict::undecided("no element is stable: no added element was visible through the last read"),
             _ => Verdict::VALID,
         };
-        Verdict::from_findings(violations, findings, parse_error, otherwise)
+        Verdict::from_violations(violations, parse_error, || otherwise)
     }
 }
 
@@ -334,10 +338,8 @@ impl Checker for SetFull {
         Some(DataType::Set)
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        try_verdict!(self.report(history)).verdict_with_findings(*self, findings)
+    fn check(&self, history: &History) -> Verdict {
+        try_verdict!(self.report(history)).verdict_for(*self)
     }
 }
 

@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 
 use super::name_retention::reported_holder;
 use crate::collect_map::CollectMap;
-use crate::finding::Finding;
 use crate::finding::processes::{HoldingPeriod, NameAnomaly};
 use crate::registers::monotonic::stop_positions_by_node;
 use crate::{Checker, Evidence, History, Operation, Value, Verdict};
@@ -80,7 +79,7 @@ fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Optio
     })
 }
 
-fn two_holders_finding(name: &Value, holders: [HoldInterval<'_, '_>; 2]) -> Finding {
+fn two_holders_evidence(name: &Value, holders: [HoldInterval<'_, '_>; 2]) -> Evidence {
     let describe = |observation: &&Operation<'_>| {
         let node = observation.invocation().node.unwrap_or("a node");
         let process = observation.completion().map_or(&Value::Nil, |event| event.value);
@@ -99,7 +98,7 @@ fn two_holders_finding(name: &Value, holders: [HoldInterval<'_, '_>; 2]) -> Find
         steps: observations.iter().map(describe).collect(),
         ..Evidence::new("two-holders", name, observations.iter().map(|observation| observation.index()))
     };
-    Finding::new(NameAnomaly::TwoHolders(holders.map(to_tenure)), evidence)
+    evidence.with_anomaly(NameAnomaly::TwoHolders(holders.map(to_tenure)))
 }
 
 /// Finds a read that returned a process whose node had been stopped after the process held the name and before the read
@@ -109,7 +108,7 @@ fn find_dead_holder(
     stops_by_node: &BTreeMap<&str, Vec<usize>>,
     name: &Value,
     observations: &Observations<'_>,
-) -> Option<Finding> {
+) -> Option<Evidence> {
     observations.iter().find_map(|(process, observations)| {
         let node = *home_nodes.get(&(name, *process))?;
         let first_observation = observations.iter().min_by_key(|observation| observation.completed_at())?;
@@ -128,7 +127,7 @@ fn find_dead_holder(
             ..Evidence::new("dead-holder", name, [observed_by, read])
         };
         let anomaly = NameAnomaly::DeadHolder { process: (*process).clone(), node: node.to_owned(), observed_by, read };
-        Some(Finding::new(anomaly, evidence))
+        Some(evidence.with_anomaly(anomaly))
     })
 }
 
@@ -137,9 +136,7 @@ impl Checker for SingleHolder {
         "single-holder"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let observations_by_name = collect_observations(&operations);
         let mut violations = Vec::new();
@@ -147,13 +144,14 @@ impl Checker for SingleHolder {
         let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation());
         let home_nodes = claims.filter_map(|claim| Some(((claim.key, claim.value), claim.node?))).collect_map();
         for (name, observations) in &observations_by_name {
-            violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));
+            violations
+                .extend(find_overlapping_holders(observations).map(|holders| two_holders_evidence(name, holders)));
             violations.extend(find_dead_holder(&home_nodes, &stops_by_node, name, observations));
         }
         let has_enough_observations =
             observations_by_name.values().any(|observations| observations.values().map(Vec::len).sum::<usize>() > 2);
         let pass = Verdict::vacuous_if(!has_enough_observations, "no name was observed three times");
-        Verdict::from_findings(violations, findings, None, pass)
+        Verdict::from_violations(violations, None, || pass)
     }
 }
 

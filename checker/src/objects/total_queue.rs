@@ -14,7 +14,6 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::finding::Finding;
 use crate::finding::data::QueueAnomaly;
 use crate::history::PairingError;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict, sort};
@@ -140,7 +139,7 @@ impl TotalQueue {
     }
 }
 
-fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_drain: Option<u64>) -> Option<Finding> {
+fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_drain: Option<u64>) -> Option<Evidence> {
     let ValueHistory { acked_enqueues, pending_enqueues, failed_enqueues, dequeues } = value_history;
     let (anomaly_name, operations) = if value_history.lost_count() > 0 {
         ("lost", acked_enqueues.clone())
@@ -167,7 +166,7 @@ fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_dr
         history: value_history.clone(),
         drain: last_drain.filter(|last_drain| acked_enqueues.iter().all(|enqueue| enqueue < last_drain)),
     };
-    Some(Finding::new(anomaly, evidence))
+    Some(evidence.with_anomaly(anomaly))
 }
 
 impl Checker for TotalQueue {
@@ -175,10 +174,8 @@ impl Checker for TotalQueue {
         "total-queue"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        check_delivery(history, findings, false)
+    fn check(&self, history: &History) -> Verdict {
+        check_delivery(history, false)
     }
 }
 
@@ -188,11 +185,11 @@ impl Checker for AtLeastOnceQueue {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        check_delivery(history, &mut Vec::new(), true)
+        check_delivery(history, true)
     }
 }
 
-fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redelivery: bool) -> Verdict {
+fn check_delivery(history: &History, allows_redelivery: bool) -> Verdict {
     let (histories, pending_removals) = try_verdict!(collect_value_histories(history));
     if histories
         .values()
@@ -212,7 +209,7 @@ fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redeliv
     let checked_values = histories
         .iter()
         .filter(|((key, _), value_history)| value_history.lost_count() == 0 || !excused_losses.contains_key(key));
-    let violations: Vec<Finding> = checked_values
+    let violations: Vec<Evidence> = checked_values
         .filter(|(_, value_history)| !(allows_redelivery && value_history.is_redelivered()))
         .filter_map(|((key, value), value_history)| {
             check_value(key, value, value_history, pending_removals.get(key).and_then(|queue| queue.last_drain))
@@ -222,7 +219,7 @@ fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redeliv
     let reason = (excused_count > 0).then(|| {
         format!("{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them")
     });
-    Verdict::from_findings(violations, findings, reason, Verdict::VALID)
+    Verdict::from_violations(violations, reason, || Verdict::VALID)
 }
 
 #[cfg(test)]

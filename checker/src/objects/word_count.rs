@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
-use crate::finding::Finding;
 use crate::finding::processes::WordCountAnomaly;
 use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
@@ -79,9 +78,7 @@ impl Checker for WordCount {
         "word-count"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let ops_named = |f: &'static str| operations.iter().filter(move |operation| operation.f() == f);
         let submits: BTreeMap<&Value, &Operation<'_>> = ops_named("submit").map(|op| (op.key(), op)).collect_map();
@@ -101,7 +98,7 @@ impl Checker for WordCount {
             let (key, counts) = (read.key(), counts.as_ref());
             let (submit, earlier_read) = (submits.get(key).copied(), first_reads.get(key).copied());
             if let Some((anomaly_name, anomaly)) = check_read(submit, earlier_read, read, counts) {
-                violations.push(build_finding(anomaly_name, anomaly, submit, earlier_read, read));
+                violations.push(build_evidence(anomaly_name, anomaly, submit, earlier_read, read));
             }
             if counts.is_some()
                 && earlier_read.is_none_or(|earlier_read| read.completed_at() < earlier_read.completed_at())
@@ -110,22 +107,22 @@ impl Checker for WordCount {
             }
         }
         let pass = Verdict::vacuous_if(first_reads.is_empty(), "no job's counts were read");
-        Verdict::from_findings(violations, findings, decode_error, pass)
+        Verdict::from_violations(violations, decode_error, || pass)
     }
 }
 
-fn build_finding(
+fn build_evidence(
     anomaly_name: &str,
     anomaly: WordCountAnomaly,
     submit: Option<&Operation<'_>>,
     earlier_read: Option<&Operation<'_>>,
     read: &Operation<'_>,
-) -> Finding {
+) -> Evidence {
     let earlier_read = earlier_read.filter(|_| matches!(anomaly, WordCountAnomaly::Lost { earlier_read: Some(_), .. }));
     let operations = submit.into_iter().chain(earlier_read).chain([read]).map(Operation::index);
     let mut evidence = Evidence::new(anomaly_name, read.key(), operations);
     evidence.operations.sort_unstable();
-    Finding::new(anomaly, evidence)
+    evidence.with_anomaly(anomaly)
 }
 
 #[cfg(test)]

@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
 use crate::data::DataType;
-use crate::finding::Finding;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::models::RegisterSpec;
 use crate::registers::access::{Access, decode_accesses};
@@ -41,9 +40,7 @@ impl Checker for Eventual {
         (!self.ephemeral && self.initial.is_nil()).then_some(DataType::Register)
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let accesses = try_verdict!(decode_accesses(history, &self.initial));
         let accesses_by_key = accesses.iter().map(|access| (access.key, access)).collect_groups();
         let mut first_reads: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
@@ -67,7 +64,7 @@ impl Checker for Eventual {
                 let reads = [(first_index, first_value.clone()), (read_index, observed_value.clone())];
                 let anomaly = ReplicaAnomaly::Diverged { reads, writes };
                 let describe_read = |index, value| (index, format!("started after the settle time and read {value}"));
-                violations.push(build_finding(
+                violations.push(build_evidence(
                     "divergence",
                     anomaly,
                     &[describe_read(first_index, first_value), describe_read(read_index, observed_value)],
@@ -78,7 +75,7 @@ impl Checker for Eventual {
             }
         }
         let pass = Verdict::vacuous_if(first_reads.is_empty(), "nothing was read after the settle time");
-        Verdict::from_findings(violations, findings, None, pass)
+        Verdict::from_violations(violations, None, || pass)
     }
 }
 
@@ -105,7 +102,7 @@ impl Eventual {
 
     /// Finds responses that no order of updates can explain, regardless of the quiet period. A replica may be stale,
     /// but it must not return a value whose write has not been invoked, or refuse a request without cause.
-    fn find_impossible_responses(&self, accesses: &[Access<'_>]) -> Vec<Finding> {
+    fn find_impossible_responses(&self, accesses: &[Access<'_>]) -> Vec<Evidence> {
         let mut first_writes: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
         for write in accesses {
             if let Some(written_value) = write.written_value() {
@@ -117,7 +114,7 @@ impl Eventual {
             if access.is_bogus_refusal() {
                 let steps = [(index, format!("was refused and reported the current value {observed_value}"))];
                 let anomaly = ReplicaAnomaly::WronglyRejected { write: index, current: observed_value.clone() };
-                return Some(build_finding("bogus-refusal", anomaly, &steps, access.key));
+                return Some(build_evidence("bogus-refusal", anomaly, &steps, access.key));
             }
             let write_was_invoked = || {
                 first_writes
@@ -132,7 +129,7 @@ impl Eventual {
                 return None;
             }
             let anomaly = ReplicaAnomaly::NeverWritten { read: index, value: observed_value.clone() };
-            Some(build_finding("thin-air-read", anomaly, &[(index, format!("read {observed_value}"))], access.key))
+            Some(build_evidence("thin-air-read", anomaly, &[(index, format!("read {observed_value}"))], access.key))
         };
         accesses.iter().filter_map(check_access).take(MAX_REPORTED_RESPONSES).collect()
     }
@@ -144,7 +141,7 @@ impl Eventual {
         accesses: &[&Access<'_>],
         read: &Access<'_>,
         observed_value: &Value,
-    ) -> Option<Finding> {
+    ) -> Option<Evidence> {
         let key_accesses = || accesses.iter().copied().filter(|access| Some(access.index) < read.completion_index);
         let updates =
             || key_accesses().filter(|access| access.written_value().is_some() && access.returned_before(read.index));
@@ -163,11 +160,11 @@ impl Eventual {
                 updates().find(|update| update.written_value() != Some(observed_value) && survives_deletes(update))?;
             let anomaly =
                 ReplicaAnomaly::Lost { write: index_and_value(lost_write), read: (read.index, observed_value.clone()) };
-            return Some(build_finding("lost", anomaly, &[describe_write(lost_write), read_step], read.key));
+            return Some(build_evidence("lost", anomaly, &[describe_write(lost_write), read_step], read.key));
         }
         if writers.is_empty() {
             let anomaly = ReplicaAnomaly::NeverWritten { read: read.index, value: observed_value.clone() };
-            return Some(build_finding("thin-air-read", anomaly, &[read_step], read.key));
+            return Some(build_evidence("thin-air-read", anomaly, &[read_step], read.key));
         }
         let find_replacement = |write: &Access<'_>| {
             updates().find(|update| {
@@ -184,7 +181,7 @@ impl Eventual {
             new: index_and_value(new_write),
             read: read.index,
         };
-        Some(build_finding(
+        Some(build_evidence(
             "overwritten",
             anomaly,
             &[describe_write(old_write), describe_write(new_write), read_step],
@@ -203,16 +200,16 @@ fn describe_write(write: &Access<'_>) -> (u64, String) {
 
 /// Builds a finding. `op_descriptions` lists each operation's index and description in explanation order, with the
 /// culprit last.
-fn build_finding(
+fn build_evidence(
     anomaly_name: &str,
     anomaly: ReplicaAnomaly,
     op_descriptions: &[(u64, String)],
     key: &Value,
-) -> Finding {
+) -> Evidence {
     let operations = op_descriptions.iter().map(|(index, _)| *index);
     let steps = op_descriptions.iter().map(|(index, description)| format!("#{index} {description}")).collect();
     let evidence = Evidence { steps, ..Evidence::new(anomaly_name, key, operations).sorted() };
-    Finding::new(anomaly, evidence)
+    evidence.with_anomaly(anomaly)
 }
 
 #[cfg(test)]

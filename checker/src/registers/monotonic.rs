@@ -8,7 +8,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::collect_map::CollectMap;
-use crate::finding::Finding;
 use crate::finding::data::CounterAnomaly;
 use crate::{Actor, Checker, Event, Evidence, History, Operation, Outcome, Value, Verdict};
 
@@ -73,9 +72,7 @@ impl Checker for Monotonic {
         "monotonic"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let operations = try_verdict!(history.operations());
         let (mut violations, mut any_compared) = (Vec::new(), false);
         for ((node, key), reads) in group_reads(&operations) {
@@ -98,23 +95,23 @@ impl Checker for Monotonic {
                 let Some((_, highest)) = maxima[..earlier_read_count].last() else { continue };
                 any_compared = true;
                 if read.value < highest.value {
-                    violations.push(build_finding(highest, read, node, key));
+                    violations.push(build_evidence(highest, read, node, key));
                 }
             }
         }
         let pass =
             Verdict::vacuous_if(!any_compared, "no key was read twice from the same node without a restart in between");
-        Verdict::from_findings(violations, findings, None, pass)
+        Verdict::from_violations(violations, None, || pass)
     }
 }
 
-fn build_finding(earlier: &CompletedRead, read: &CompletedRead, node: &str, key: &Value) -> Finding {
+fn build_evidence(earlier: &CompletedRead, read: &CompletedRead, node: &str, key: &Value) -> Evidence {
     let evidence = Evidence {
         legal: vec![format!("{} or more", earlier.value)],
         ..Evidence::new("went-back", key, [earlier.index, read.index])
     };
     let reads = [earlier, read].map(|read| (read.index, read.value));
-    Finding::new(CounterAnomaly::NonMonotonicRead { node: node.to_owned(), reads }, evidence)
+    evidence.with_anomaly(CounterAnomaly::NonMonotonicRead { node: node.to_owned(), reads })
 }
 
 #[cfg(test)]

@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
 use crate::finding::replicas::ReplicaAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::linearizable::cas_register;
 use crate::registers::access::{Access, decode_accesses};
 use crate::{Cause, Checker, Event, Evidence, History, Kind, Operation, Value, Verdict};
@@ -51,9 +50,7 @@ impl Checker for Timeline {
         "timeline"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let accesses = try_verdict!(decode_accesses(history, &Value::Nil));
         let operations = try_verdict!(history.operations());
         let completion_positions = operations
@@ -78,17 +75,11 @@ impl Checker for Timeline {
             // The search saw only some of the reads, and some writes had their completions moved. Rebuild each finding
             // from the real operations.
             for evidence in violations {
-                let Some(finding) = cas_register().to_finding(&operations, evidence) else { continue };
-                let finding = finding.allow_stale_reads_until(Some(self.settled_from));
-                evidence.clone_from(finding.evidence());
-                findings.push(finding);
+                evidence.typed = cas_register().classify(&operations, evidence);
+                *evidence = std::mem::take(evidence).allow_stale_reads_until(Some(self.settled_from));
             }
         }
-        if thin_air_reads.is_empty() {
-            verdict
-        } else {
-            verdict.worst(Verdict::Invalid(append_findings(thin_air_reads, findings)))
-        }
+        if thin_air_reads.is_empty() { verdict } else { verdict.worst(Verdict::Invalid(thin_air_reads)) }
     }
 }
 
@@ -101,7 +92,7 @@ impl Timeline {
         self,
         accesses: &'a [Access<'_>],
         completion_positions: &BTreeMap<u64, usize>,
-    ) -> (BTreeMap<&'a Value, Vec<EarlyObservation<'a>>>, Vec<Finding>) {
+    ) -> (BTreeMap<&'a Value, Vec<EarlyObservation<'a>>>, Vec<Evidence>) {
         let writes_by_value =
             accesses.iter().filter_map(|write| Some(((write.key, write.written_value()?), write))).collect_groups();
         let mut earliest_reads: BTreeMap<(&Value, &Value), (u64, u64)> = BTreeMap::new();
@@ -122,7 +113,7 @@ impl Timeline {
                     earliest_reads.entry((read.key, observed_value)).or_insert((completion_index, read.index));
                 *earliest = (*earliest).min((completion_index, read.index));
             } else {
-                thin_air_reads.push(thin_air_finding(read, observed_value));
+                thin_air_reads.push(thin_air_evidence(read, observed_value));
             }
         }
         for ((key, value), (completion_index, read)) in earliest_reads {
@@ -217,9 +208,9 @@ fn add_early_reads(evidence: &mut Evidence, early_completions: &EarlyCompletions
     evidence.operations.sort_unstable();
 }
 
-fn thin_air_finding(read: &Access<'_>, value: &Value) -> Finding {
+fn thin_air_evidence(read: &Access<'_>, value: &Value) -> Evidence {
     let evidence = Evidence::new("thin-air-read", read.key, [read.index]);
-    Finding::new(ReplicaAnomaly::NeverWritten { read: read.index, value: value.clone() }, evidence)
+    evidence.with_anomaly(ReplicaAnomaly::NeverWritten { read: read.index, value: value.clone() })
 }
 
 #[cfg(test)]

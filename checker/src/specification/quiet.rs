@@ -9,9 +9,8 @@ use super::ping_pong::{Counts, Exchange, PingPong};
 use super::shortener::{Link, Shortener};
 use super::{Model, UNSUPPORTED, decode, is_quiet, request_name};
 use crate::collect_map::CollectMap;
-use crate::finding::Finding;
 use crate::finding::responses::wrong_response;
-use crate::{Checker, History, Operation, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// The name of the checker.
 pub const CHECKER_NAME: &str = "specification";
@@ -34,9 +33,7 @@ impl Checker for QuietPhase {
         CHECKER_NAME
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let mut operations = try_verdict!(history.operations());
         let unanswered = find_unanswered_request(&operations);
         operations.retain(|operation| operation.outcome() != Outcome::Fail);
@@ -50,7 +47,7 @@ impl Checker for QuietPhase {
         };
         let vacuous = unanswered
             .map(|attempts| format!("every `{}` request like #{} failed", attempts[0].f(), attempts[0].index()));
-        Verdict::from_findings(violations, findings, None, Verdict::Valid { vacuous })
+        Verdict::from_violations(violations, None, || Verdict::Valid { vacuous })
     }
 }
 
@@ -79,7 +76,7 @@ fn replay<M: Model>(
     mut states: Vec<M::State>,
     operations: &[Operation<'_>],
     decode: fn(&Operation<'_>) -> Option<Vec<M::Op>>,
-) -> Option<Finding> {
+) -> Option<Evidence> {
     let mut applied = Vec::new();
     for operation in operations.iter().filter(|operation| is_quiet(operation.f())) {
         // A request with an unknown outcome can take effect at any later time.
@@ -106,13 +103,13 @@ fn replay<M: Model>(
     None
 }
 
-fn check_links(history: &History, operations: &[Operation<'_>]) -> Vec<Finding> {
+fn check_links(history: &History, operations: &[Operation<'_>]) -> Vec<Evidence> {
     let had_skew = history.events().any(|event| event.f == "skew");
     let by_key = operations.iter().map(|operation| (operation.key(), *operation)).collect_groups();
 
     let check = |link: &Vec<_>| replay::<Shortener>(settled_links(link, had_skew), link, decode::link_operation);
-    let mut violations: Vec<Finding> = by_key.values().filter_map(check).collect();
-    violations.sort_by_key(|finding| (finding.evidence().operations.len(), finding.evidence().culprit));
+    let mut violations: Vec<Evidence> = by_key.values().filter_map(check).collect();
+    violations.sort_by_key(|evidence| (evidence.operations.len(), evidence.culprit));
     violations
 }
 

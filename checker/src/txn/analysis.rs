@@ -8,7 +8,6 @@ use super::cycles::{self, Cycle, Dependency, MAX_EXAMPLES};
 use super::decode::{Mop, TxnOutcome, Txns};
 use super::graph::{Graph, GraphBuilder, PROCESS, REALTIME};
 use super::model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
-use crate::finding::Finding;
 use crate::finding::transactions::{DependencyCycle, Edge, TransactionAnomaly};
 use crate::{Evidence, Value, Verdict};
 
@@ -157,38 +156,32 @@ impl Analysis {
         self.anomalies.get(&anomaly).is_none_or(|cases| cases.len() < MAX_EXAMPLES)
     }
 
-    /// Adds a typed anomaly of `key`, and appends its finding to `findings` if the case is kept.
-    pub(crate) fn add_finding(&mut self, key: &Value, anomaly: TransactionAnomaly, findings: &mut Vec<Finding>) {
+    /// Adds a typed anomaly of `key`.
+    pub(crate) fn add_typed_anomaly(&mut self, key: &Value, anomaly: TransactionAnomaly) {
         let kind = anomaly.kind();
         self.add_anomaly(kind, || {
             let transactions = anomaly.transactions();
             let culprit = *transactions.last().expect("every anomaly involves a transaction");
             let evidence =
                 Evidence { anomaly: kind.to_string(), ..key_evidence(key, String::new(), transactions, culprit) };
-            record_finding(Finding::new(anomaly, evidence), findings)
+            evidence.with_anomaly(anomaly)
         });
     }
 
     /// Searches `graph` for cycles and records them as anomalies. `explain` describes a data dependency between two
     /// transactions in words.
-    pub(crate) fn add_cycles(
-        &mut self,
-        graph: &Graph,
-        txns: &Txns,
-        explain: impl Fn(Dependency) -> String,
-        findings: &mut Vec<Finding>,
-    ) {
+    pub(crate) fn add_cycles(&mut self, graph: &Graph, txns: &Txns, explain: impl Fn(Dependency) -> String) {
         let search_result = cycles::find_cycles_by_anomaly(graph);
         self.truncated = search_result.truncated;
         for (anomaly, cycles) in search_result.cycles {
             for cycle in cycles {
-                self.add_anomaly(anomaly, || record_finding(describe_cycle(anomaly, &cycle, txns, &explain), findings));
+                self.add_anomaly(anomaly, || describe_cycle(anomaly, &cycle, txns, &explain));
                 let has_multiple_rw_edges =
                     matches!(anomaly, Anomaly::GNonadjacent(Scope::Data) | Anomaly::G2Item(Scope::Data));
                 let source_is_writer = |step: &Dependency| txns.mops(step.from).iter().any(|mop| mop.is_write);
                 if has_multiple_rw_edges && cycle.iter().all(source_is_writer) {
                     let kind = Anomaly::UpdateCycle;
-                    self.add_anomaly(kind, || record_finding(describe_cycle(kind, &cycle, txns, &explain), findings));
+                    self.add_anomaly(kind, || describe_cycle(kind, &cycle, txns, &explain));
                 }
             }
         }
@@ -201,14 +194,7 @@ impl Analysis {
     }
 }
 
-/// Appends `finding` to `findings` and returns its evidence.
-fn record_finding(finding: Finding, findings: &mut Vec<Finding>) -> Evidence {
-    let evidence = finding.evidence().clone();
-    findings.push(finding);
-    evidence
-}
-
-fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Finding {
+fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Evidence {
     let edges: Vec<Edge> = cycle
         .iter()
         .map(|step| {
@@ -228,7 +214,7 @@ fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(D
     let cycle_txns: BTreeSet<u32> = cycle.iter().map(|step| step.from).collect();
     let steps = cycle_txns.into_iter().map(|txn| describe_txn(txns, txn)).chain(steps).collect();
     let evidence = Evidence { anomaly: kind.to_string(), operations, steps, ..Evidence::default() }.sorted();
-    Finding::new(DependencyCycle { kind, edges }, evidence)
+    evidence.with_anomaly(DependencyCycle { kind, edges })
 }
 
 /// The maximum number of reads and writes listed for one transaction. The rest are only counted.

@@ -12,7 +12,6 @@ use super::model::Model;
 use super::observations::Observations;
 use crate::collect_map::CollectMap;
 use crate::data::DataType;
-use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict, sort};
 
@@ -41,27 +40,10 @@ impl Checker for ListAppend {
     fn check(&self, history: &History) -> Verdict {
         analyze(history).verdict(self.expected)
     }
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let mut all_findings = Vec::new();
-        let verdict = analyze_with_findings(history, &mut all_findings).verdict(self.expected);
-        if let Verdict::Invalid(violations) = &verdict {
-            for evidence in violations {
-                let position = all_findings.iter().position(|finding| finding.evidence() == evidence);
-                findings.extend(position.map(|position| all_findings.swap_remove(position)));
-            }
-        }
-        verdict
-    }
 }
 
 /// Finds the anomalies in a history of list-append transactions.
 pub fn analyze(history: &History) -> Analysis {
-    analyze_with_findings(history, &mut Vec::new())
-}
-
-/// Like [`analyze`], and appends the typed form of every kept case to `findings`.
-fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Analysis {
     let mut analysis = Analysis::default();
     let txns = match Txns::decode(history, "append") {
         Ok(txns) => txns,
@@ -69,9 +51,9 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
     };
     analysis.vacuous = !txns.has_reads();
     let lists = Lists::new(&txns);
-    cases::check_internal_consistency(&lists, &mut analysis, findings);
-    cases::check_lists(&lists, &mut analysis, findings);
-    super::lost_update::find_lost_updates(&txns, &mut analysis, findings, |mop| {
+    cases::check_internal_consistency(&lists, &mut analysis);
+    cases::check_lists(&lists, &mut analysis);
+    super::lost_update::find_lost_updates(&txns, &mut analysis, |mop| {
         let list = mop.list();
         (list.len(), list.last())
     });
@@ -80,21 +62,21 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
         analysis.problem = Some(problem.clone());
         // The lists without duplicate appends may still reveal an anomaly.
         let remaining_txns = txns.without_keys(&duplicates.into_keys().collect());
-        analyze_dependencies(&Lists::new(&remaining_txns), &mut analysis, findings);
+        analyze_dependencies(&Lists::new(&remaining_txns), &mut analysis);
     } else {
-        analyze_dependencies(&lists, &mut analysis, findings);
+        analyze_dependencies(&lists, &mut analysis);
     }
     analysis.finish()
 }
 
-fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    lists.find_fractured_reads(analysis, findings);
+fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis) {
+    lists.find_fractured_reads(analysis);
     analysis.fractures_sought = true;
     let mut graph = GraphBuilder::new(lists.txns.by_id.len());
     lists.add_edges(&mut graph);
     add_order_edges(lists.txns, &mut graph);
     let graph = graph.build();
-    analysis.add_cycles(&graph, lists.txns, |step| lists.explain_dependency(step), findings);
+    analysis.add_cycles(&graph, lists.txns, |step| lists.explain_dependency(step));
     if analysis.anomalies.is_empty() {
         return;
     }
@@ -306,7 +288,7 @@ impl<'t, 'h> Lists<'t, 'h> {
 
     /// Finds fractured reads, in which a transaction sees one append of another transaction but misses that
     /// transaction's append to a different list.
-    fn find_fractured_reads(&self, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+    fn find_fractured_reads(&self, analysis: &mut Analysis) {
         for reader in self.txns.committed() {
             let external_reads = self.external_reads(reader);
             for (key, read) in &external_reads {
@@ -331,7 +313,7 @@ impl<'t, 'h> Lists<'t, 'h> {
                         other_key: self.original_key(missed_append.key as usize).clone(),
                         element: missed_append.value.clone(),
                     };
-                    analysis.add_finding(self.original_key(*key as usize), anomaly, findings);
+                    analysis.add_typed_anomaly(self.original_key(*key as usize), anomaly);
                 }
             }
         }

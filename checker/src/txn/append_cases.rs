@@ -8,7 +8,6 @@ use super::append::{Append, List, Lists};
 use super::decode::{TxnOutcome, Txns};
 use super::model::Anomaly;
 use crate::Value;
-use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 
 /// A transaction's earlier operations on one list, which constrain its next read of that list.
@@ -37,7 +36,7 @@ pub(super) fn strip_own_appends<'h>(list: &'h [Value], own_appends: &[&Value]) -
 
 /// Finds transactions that contradict themselves. A read must be consistent with the transaction's own earlier reads
 /// and appends, and must not return an element that the transaction appends later.
-pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis) {
     let txns = lists.txns;
     for txn in txns.committed().filter(|txn| txns.mops(*txn).len() > 1) {
         let index = txns.history_index(txn);
@@ -51,7 +50,7 @@ pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis,
                 let is_only_append = || lists.by_key[mop.key as usize].append_count(mop.value, txns) == 1;
                 if expected_list.read_elements.contains(mop.value) && is_only_append() {
                     let anomaly = TransactionAnomaly::FutureRead { reader: index, element: mop.value.clone() };
-                    analysis.add_finding(key, anomaly, findings);
+                    analysis.add_typed_anomaly(key, anomaly);
                 }
                 expected_list.appended_elements.push(mop.value);
                 continue;
@@ -59,7 +58,7 @@ pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis,
             let list = mop.list();
             if !expected_list.allows_read(list) {
                 let anomaly = TransactionAnomaly::Internal { reader: index, list: mop.value.clone() };
-                analysis.add_finding(key, anomaly, findings);
+                analysis.add_typed_anomaly(key, anomaly);
             }
             if written_keys.contains(&mop.key) {
                 expected_list.read_elements.extend(list);
@@ -71,9 +70,9 @@ pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis,
 }
 
 /// Checks the reads and appends of every list.
-pub(crate) fn check_lists(lists: &Lists, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+pub(crate) fn check_lists(lists: &Lists, analysis: &mut Analysis) {
     for (list, key) in lists.by_key.iter().zip(&lists.txns.keys) {
-        let mut checker = ListChecker { txns: lists.txns, list, key, analysis, findings };
+        let mut checker = ListChecker { txns: lists.txns, list, key, analysis };
         checker.check_reads();
         checker.check_append_order();
         checker.check_dirty_updates();
@@ -86,12 +85,11 @@ struct ListChecker<'a> {
     list: &'a List<'a>,
     key: &'a Value,
     analysis: &'a mut Analysis,
-    findings: &'a mut Vec<Finding>,
 }
 
 impl ListChecker<'_> {
     fn report(&mut self, anomaly: TransactionAnomaly) {
-        self.analysis.add_finding(self.key, anomaly, self.findings);
+        self.analysis.add_typed_anomaly(self.key, anomaly);
     }
 
     /// Checks each read of one list for duplicate elements, elements that were never appended, aborted appends and

@@ -2,7 +2,6 @@
 
 use super::analysis::Analysis;
 use super::decode::{Mop, Txns};
-use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 
 /// Adds the lost updates in `txns` to `analysis`. `version_of` returns a value used to group reads of the same version.
@@ -10,7 +9,6 @@ use crate::finding::transactions::TransactionAnomaly;
 pub(crate) fn find_lost_updates<'t, 'h: 't, V: Ord>(
     txns: &'t Txns<'h>,
     analysis: &mut Analysis,
-    findings: &mut Vec<Finding>,
     version_of: impl Fn(&'t Mop<'h>) -> V,
 ) {
     let mut updates: Vec<(u32, V, u32, &Mop)> = Vec::new();
@@ -40,6 +38,6 @@ pub(crate) fn find_lost_updates<'t, 'h: 't, V: Ord>(
         }
         writer_indices.insert(0, txns.history_index(group[0].2));
         let anomaly = TransactionAnomaly::LostUpdate { writers: writer_indices, version: read.value.clone() };
-        analysis.add_finding(txns.keys[read.key as usize], anomaly, findings);
+        analysis.add_typed_anomaly(txns.keys[read.key as usize], anomaly);
     }
 }

@@ -137,6 +137,8 @@ pub(crate) fn decide_levels(
         if let (Verdict::Invalid(violations), false) = (verdict, is_item_anomaly) {
             for evidence in violations {
                 evidence.anomaly = evidence.anomaly.replace("-item", "");
+                // The typed anomaly has the name of the item anomaly in its title.
+                evidence.typed = None;
             }
         }
     }

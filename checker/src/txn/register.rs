@@ -127,17 +127,12 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
             txns.without_keys(&duplicates.into_keys().collect())
         }
     };
-    super::lost_update::find_lost_updates(&remaining_txns, &mut analysis, &mut Vec::new(), |mop| mop.value);
+    super::lost_update::find_lost_updates(&remaining_txns, &mut analysis, |mop| mop.value);
     let versions = Versions::infer(&remaining_txns, assumptions, &initial_values, &mut analysis);
     let mut graph = GraphBuilder::new(remaining_txns.by_id.len());
     add_dependency_edges(&remaining_txns, &writes, &versions, &mut graph);
     add_order_edges(&remaining_txns, &mut graph);
-    analysis.add_cycles(
-        &graph.build(),
-        &remaining_txns,
-        |step| explain_dependency(&remaining_txns, &versions, step),
-        &mut Vec::new(),
-    );
+    analysis.add_cycles(&graph.build(), &remaining_txns, |step| explain_dependency(&remaining_txns, &versions, step));
     analysis.finish()
 }
 

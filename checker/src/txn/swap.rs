@@ -7,7 +7,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::Finding;
 use crate::finding::data::SnapshotAnomaly;
 use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
@@ -84,10 +83,10 @@ impl<'h> ObjectGroup<'h> {
     }
 
     /// Returns a finding for the first snapshot with each kind of anomaly.
-    fn find_anomalies(&self, key: &Value) -> Vec<Finding> {
+    fn find_anomalies(&self, key: &Value) -> Vec<Evidence> {
         let checked_snapshots: Vec<_> =
             self.snapshots.iter().map(|(read, snapshot)| (read, *snapshot, self.find_defect(read, snapshot))).collect();
-        let mut findings: Vec<Finding> = Vec::new();
+        let mut violations: Vec<Evidence> = Vec::new();
         for (read, snapshot, defect) in &checked_snapshots {
             let Some(defect) = defect else { continue };
             let next_consistent = checked_snapshots
@@ -98,20 +97,20 @@ impl<'h> ObjectGroup<'h> {
                 (SnapshotDefect::Torn { .. }, Some(_)) => "fractured-read",
                 (SnapshotDefect::Torn { .. }, None) => "torn-swap",
             };
-            if findings.iter().all(|finding| finding.evidence().anomaly != anomaly) {
+            if violations.iter().all(|evidence| evidence.anomaly != anomaly) {
                 let previous_consistent = checked_snapshots
                     .iter()
                     .rev()
                     .find(|(earlier, _, defect)| defect.is_none() && earlier.completed_at() < Some(read.invoked_at()));
                 let neighbors =
                     (previous_consistent.map(|(earlier, ..)| *earlier), next_consistent.map(|(later, ..)| *later));
-                findings.push(self.build_finding(anomaly, key, read, snapshot, defect, neighbors));
+                violations.push(self.build_evidence(anomaly, key, read, snapshot, defect, neighbors));
             }
         }
-        findings
+        violations
     }
 
-    fn build_finding(
+    fn build_evidence(
         &self,
         anomaly_name: &str,
         key: &Value,
@@ -119,7 +118,7 @@ impl<'h> ObjectGroup<'h> {
         snapshot: &BTreeMap<Value, Value>,
         defect: &SnapshotDefect<'h>,
         (previous_consistent, next_consistent): (Option<&Operation<'h>>, Option<&Operation<'h>>),
-    ) -> Finding {
+    ) -> Evidence {
         let index = read.index();
         let (mut problems, mut operations, mut steps, mut suspect_swap) = (Vec::new(), vec![index], Vec::new(), None);
         let (mut repeated_value, mut related_swaps) = (None, Vec::new());
@@ -173,7 +172,7 @@ impl<'h> ObjectGroup<'h> {
         };
         let evidence =
             Evidence { steps, culprit: Some(index), ..Evidence::new(anomaly_name, key, operations).sorted() };
-        Finding::new(anomaly, evidence)
+        evidence.with_anomaly(anomaly)
     }
 
     /// Describes what is known about the other half of a swap when no later snapshot is consistent.
@@ -234,11 +233,9 @@ impl Checker for Swaps {
         "swaps"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+    fn check(&self, history: &History) -> Verdict {
         let (groups, parse_error) = try_verdict!(group_operations(history).map_err(Verdict::undecided));
-        let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
+        let anomalies: Vec<Evidence> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
         // A snapshot that completed before the first swap began could not have seen half of a swap.
         let was_exercised = |group: &ObjectGroup<'_>| {
             let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at());
@@ -247,7 +244,7 @@ impl Checker for Swaps {
             })
         };
         let pass = Verdict::vacuous_if(!groups.values().any(was_exercised), "no snapshot was read after a swap");
-        Verdict::from_findings(anomalies, findings, parse_error, pass)
+        Verdict::from_violations(anomalies, parse_error, || pass)
     }
 }
 
