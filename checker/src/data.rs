@@ -5,8 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::models::register::CLEAR_OPERATION;
-use crate::objects::counter::update_amount;
 use crate::{Operation, Value};
 
 /// What the operations of a workload mean.
@@ -64,6 +62,20 @@ pub(crate) struct Write<'h> {
 }
 
 pub(crate) const NEVER: usize = usize::MAX;
+
+/// The name of a delete that also succeeds on an empty register.
+pub(crate) const CLEAR_OPERATION: &str = "clear";
+
+/// Returns the amount by which `operation` changes the counter, or `None` if it is not a valid update.
+pub(crate) fn update_amount(operation: &Operation<'_>) -> Option<i64> {
+    let argument = operation.argument();
+    let amount = if argument.is_nil() { Some(1) } else { argument.as_int() };
+    match operation.f() {
+        "add" | "inc" | "increment" => amount,
+        "dec" | "decrement" => amount.and_then(i64::checked_neg),
+        _ => None,
+    }
+}
 
 /// Returns whether the system confirmed that a write took effect.
 pub fn is_acknowledged(write: &Operation<'_>) -> bool {

@@ -19,21 +19,27 @@
 //! assert_eq!(evidence[0].legal, ["1"]);
 //! ```
 //!
+//! The modules form layers. Each module uses only the modules that the table lists before it, and a few small helpers.
+//!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`history`] | Events, operations and values, with linting and statistics |
+//! | [`history`] | Events, operations and values, with statistics |
+//! | [`lint`] | Checking that a history is well formed |
+//! | [`data`] | The reads and writes of each key |
 //! | [`formats`] | Reading and writing files: bytes become `records`, and a `reading` of the records gives a history |
-//! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
-//! | [`models`] | Sequential specifications, such as register, queue and stack |
-//! | [`specification`] | The specifications of the link shortener and ping-pong, as models for porcupine-rs |
-//! | [`linearizable`] | Linearizability checking for any of these models, with several engines |
-//! | [`facts`] | The operations and anomalies of a history, and the evidence for a pass, each computed once |
-//! | [`lost_writes`], [`stale_reads`], [`double_claims`] | The anomalies that clients notice, found in the [`data`] of a history |
-//! | [`registers`] | Weaker models for registers: sequential, causal, session guarantees, timeline and eventual |
-//! | [`txn`] | Transaction isolation based on Adya and Elle, and the bank, long fork and causal reverse tests |
-//! | [`objects`] | Specialized checkers for sets, queues, counters, logs, locks and leaders |
-//! | [`finding`] | Violations as structured data, and the templates that describe them |
+//! | [`finding`] | The [`Evidence`] of a violation, its typed anomaly, and the templates that describe anomalies |
 //! | [`verdict`] | The result of a check: valid, invalid with evidence, or unknown |
+//! | `limits`, `engine`, `checker` | The [`Checker`] trait and its settings |
+//! | [`lost_writes`], [`stale_reads`], [`double_claims`] | The anomalies that clients notice |
+//! | [`specification`] | The specifications of the link shortener and ping-pong, as models for porcupine-rs |
+//! | [`models`] | Sequential specifications, such as register, queue and stack |
+//! | [`linearizable`] | Linearizability checking for any of these models, with several engines |
+//! | [`txn`] | Transaction isolation based on Adya and Elle, and the bank, long fork and causal reverse tests |
+//! | [`registers`] | Weaker models for registers: sequential, causal, session guarantees, timeline and eventual |
+//! | [`objects`] | Specialized checkers for sets, queues, counters, logs, locks and leaders |
+//! | [`facts`] | The operations and anomalies of a history, and the evidence for a pass, each computed once |
+//! | [`divergence`] | Eventual consistency for transactions |
+//! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
 //!
 //! Use [`judge::judge`] to check a built-in model by name. Implement [`models::Specification`] to define your own
 //! model.
@@ -44,6 +50,7 @@
 #[macro_use]
 mod macros;
 
+mod checker;
 mod collect_map;
 #[doc(hidden)]
 pub mod data;
@@ -51,6 +58,7 @@ pub mod data;
 pub mod divergence;
 #[doc(hidden)]
 pub mod double_claims;
+mod engine;
 #[doc(hidden)]
 pub mod escape;
 mod excerpt;
@@ -64,6 +72,8 @@ pub mod history;
 pub mod judge;
 mod limits;
 pub mod linearizable;
+#[doc(hidden)]
+pub mod lint;
 #[doc(hidden)]
 pub mod lost_writes;
 pub mod models;
@@ -80,7 +90,8 @@ pub mod txn;
 pub mod verdict;
 mod vocabulary;
 
+pub use checker::Checker;
 pub use history::{Actor, Event, History, Kind, Operation, Outcome, Value};
 pub use limits::Limits;
 pub use linearizable::Linearizable;
-pub use verdict::{Cause, Checker, Evidence, Verdict};
+pub use verdict::{Cause, Evidence, Verdict};

@@ -13,6 +13,7 @@
 //!
 //! This extends the set test of Jepsen (Kingsbury, "Call me maybe", 2013) to data that can be overwritten.
 
+mod finding;
 #[cfg(test)]
 mod tests;
 

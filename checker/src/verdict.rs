@@ -1,16 +1,12 @@
-//! Defines the [`Checker`] trait and its result, the [`Verdict`]. A verdict is valid, invalid with evidence, or unknown
-//! with a cause.
+//! The result of a check. A [`Verdict`] is valid, invalid with evidence, or unknown with a cause.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::data::DataType;
 pub use crate::finding::Evidence;
 use crate::history::PairingError;
-use crate::linearizable::Engine;
-use crate::{History, Limits};
 
 /// The reason why a checker could not reach a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -118,62 +114,6 @@ pub enum CrossCheck {
     ReachedBound,
     /// One of the two has a bug.
     Disagrees,
-}
-
-/// A pure function from a history to a verdict, with bounded resource usage.
-///
-/// # Examples
-///
-/// A custom checker implements two methods. This checker reports an empty history as a vacuous pass:
-///
-/// ```
-/// use netsplit_checker::{Checker, History, Verdict};
-///
-/// struct NotEmpty;
-///
-/// impl Checker for NotEmpty {
-///     fn name(&self) -> &'static str {
-///         "not-empty"
-///     }
-///
-///     fn check(&self, history: &History) -> Verdict {
-///         Verdict::Valid { vacuous: history.is_empty().then(|| "the history is empty".to_owned()) }
-///     }
-/// }
-///
-/// assert_ne!(NotEmpty.check(&History::default()), Verdict::VALID);
-/// ```
-pub trait Checker: Send + Sync {
-    /// Returns the name that identifies this checker in reports and findings.
-    fn name(&self) -> &'static str;
-
-    /// Returns the verdict for `history`, whose invocations and completions must pair up (see [`History::operations`]).
-    fn check(&self, history: &History) -> Verdict;
-
-    /// Compares this checker's `verdict` on `history` with that of porcupine-rs. Returns `None` if the verdict is not
-    /// about linearizability, or if the `porcupine` feature is off.
-    #[doc(hidden)]
-    fn cross_check(&self, _history: &History, _verdict: &Verdict) -> Option<CrossCheck> {
-        None
-    }
-
-    /// Returns what the checker takes the operations to mean, if their writes are meant to last.
-    #[doc(hidden)]
-    fn data_type(&self) -> Option<DataType> {
-        None
-    }
-
-    /// Selects the algorithm that decides linearizability. Returns `false` if the checker uses none.
-    #[doc(hidden)]
-    fn set_engine(&mut self, _engine: Engine) -> bool {
-        false
-    }
-
-    /// Sets the limits of the search. Returns `false` if the checker does not search.
-    #[doc(hidden)]
-    fn set_limits(&mut self, _limits: Limits) -> bool {
-        false
-    }
 }
 
 /// Runs `check` and converts a panic into an unknown verdict. A panic is a bug in the checker, and implies nothing

@@ -2,8 +2,8 @@
 
 use super::context::format_node;
 use super::order::counterexample_ops;
-use super::{Anomaly, Context, Title};
-use crate::{Evidence, Operation, Value};
+use super::{Anomaly, Context, Evidence, Title};
+use crate::{Operation, Value};
 
 /// The index of an operation and the fencing token that the operation carried or received.
 pub(crate) type IndexedToken = (u64, i64);

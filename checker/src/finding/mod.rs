@@ -4,6 +4,9 @@
 //! template produces [`Evidence::summary`], and a report renders it again with a [`Context`] that adds node names,
 //! times and the workload's own nouns.
 //!
+//! This module has the templates that need only a history. A template that needs the types of one checker or model is a
+//! submodule of that checker or model.
+//!
 //! ```
 //! use netsplit_checker::finding::Context;
 //! use netsplit_checker::{Checker, Verdict, formats, linearizable};
@@ -20,20 +23,16 @@
 //! assert_eq!(anomaly.title(&context).predicate, "gave the same alias away twice");
 //! ```
 
-mod context;
+pub(crate) mod context;
 pub(crate) mod data;
 mod evidence;
 mod final_read;
 pub(crate) mod locks;
-mod losses;
 pub(crate) mod order;
 pub(crate) mod processes;
-pub(crate) mod registers;
 pub(crate) mod replicas;
-pub(crate) mod responses;
 #[cfg(test)]
 mod tests;
-pub(crate) mod transactions;
 
 use std::fmt::Debug;
 use std::panic::RefUnwindSafe;
@@ -80,7 +79,7 @@ pub struct Title {
 
 impl Title {
     /// The title of every anomaly in which a read returns a value that was never written.
-    fn unexpected_value() -> Title {
+    pub(crate) fn unexpected_value() -> Title {
         Title::new("Unexpected value", "returned a value that no client had written")
     }
 

@@ -1,8 +1,8 @@
 //! The fallback description for a linearizability violation that matches no more specific anomaly.
 
 use super::context::{MAX_LISTED, format_list};
-use super::{Anomaly, Context, Title};
-use crate::{Evidence, Operation};
+use super::{Anomaly, Context, Evidence, Title};
+use crate::Operation;
 
 /// Maximum number of allowed results that the description lists.
 const MAX_LISTED_RESULTS: usize = 3;

@@ -20,11 +20,11 @@ pub(crate) enum ReplicaAnomaly {
     WronglyRejected { write: u64, current: Value },
 }
 
-pub(super) fn format_nullable_value(value: &Value) -> String {
+pub(crate) fn format_nullable_value(value: &Value) -> String {
     if value.is_nil() { "no value".to_owned() } else { format_value(value) }
 }
 
-pub(super) fn describe_effect(object: &str, value: &Value) -> String {
+pub(crate) fn describe_effect(object: &str, value: &Value) -> String {
     if value.is_nil() { format!("deleted {object}") } else { format!("set {object} to {}", format_value(value)) }
 }
 

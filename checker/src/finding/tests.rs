@@ -242,3 +242,15 @@ fn a_divergence_names_the_writes_of_both_values() {
     assert!(describe("2").starts_with(writes), "{}", describe("2"));
     assert!(!describe("nil").contains("Both writes"));
 }
+
+#[test]
+fn stored_evidence_equals_the_original_without_its_typed_anomaly() {
+    let history = parse_history("0 invoke read x=nil\n0 ok read x=1");
+    let Verdict::Invalid(violations) = linearizable::register().check(&history) else { panic!("1 was never written") };
+    let json = serde_json::to_string(&violations[0]).expect("evidence is serializable");
+    let stored: crate::Evidence = serde_json::from_str(&json).expect("the JSON was just written");
+
+    assert_eq!(stored, violations[0]);
+    assert!(violations[0].typed.is_some() && stored.typed.is_none());
+    assert!(!json.contains("typed"), "{json}");
+}

@@ -6,7 +6,6 @@
 //! | `store` | The [`History`] type, which keeps its events in a `column` per field and in `tables` |
 //! | `operation` | An invocation with its completion |
 //! | `pairing` | Pairs each completion with its invocation |
-//! | [`lint`] | Checks that a history is well formed |
 //! | [`stats`] | Availability and latency statistics |
 //!
 //! The terminology is Jepsen's. A *process* is a logical thread that performs one operation at a time, and it ends
@@ -14,8 +13,6 @@
 //! completion is `ok`, `fail` (the operation never takes effect) or `info` (the outcome is unknown).
 
 mod column;
-#[doc(hidden)]
-pub mod lint;
 #[cfg(test)]
 pub(crate) mod notation;
 mod operation;

@@ -1,8 +1,7 @@
 //! Computes availability and latency statistics.
 //!
 //! The statistics are counts by outcome, the fraction of `ok` operations and latency percentiles. They are reported
-//! overall and by operation, node and fault window. They only affect the verdict if a minimum availability is
-//! configured.
+//! overall and by operation, node and fault window. They never affect a verdict.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::collect_map::CollectMap;
 use crate::history::{Operation, PairingError};
-use crate::{Checker, Evidence, History, Outcome, Verdict};
+use crate::{History, Outcome};
 
 /// The exact latency percentiles of the `ok` operations, by the nearest-rank method.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -206,33 +205,6 @@ fn for_each_window(
     }
 }
 
-/// A checker that requires at least `floor_permille` of all operations to be `ok`. Otherwise, a history without any
-/// `ok` operation is vacuously valid.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Availability {
-    /// The guaranteed minimum fraction of `ok` operations, in thousandths.
-    pub floor_permille: Option<u32>,
-}
-
-impl Checker for Availability {
-    fn name(&self) -> &'static str {
-        "stats"
-    }
-
-    fn check(&self, history: &History) -> Verdict {
-        let overall = try_verdict!(Stats::from_history(history, &[])).overall;
-        match (self.floor_permille, overall.availability_permille) {
-            (Some(min_permille), Some(permille)) if permille < min_permille => Verdict::Invalid(vec![Evidence {
-                anomaly: "unavailable".to_owned(),
-                summary: format!("{permille} of 1000 operations succeeded, but the minimum is {min_permille} of 1000"),
-                steps: vec![format!("{} ok, {} fail, {} info", overall.ok, overall.fail, overall.info)],
-                ..Evidence::default()
-            }]),
-            _ => Verdict::vacuous_if(overall.ok == 0, "no operation succeeded"),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -294,14 +266,5 @@ mod tests {
         let counter = OutcomeCounter { ok_latencies: (1..=200).rev().map(ms).collect(), ..OutcomeCounter::default() };
         let latency = counter.summary().latency.unwrap();
         assert_eq!(latency, Latency { p50: ms(100), p95: ms(190), p99: ms(198), max: ms(200) });
-    }
-
-    #[test]
-    fn rejects_only_below_the_configured_minimum() {
-        let check = |floor_permille, lines| Availability { floor_permille }.check(&parse_history(lines));
-        assert_eq!(check(None, SAMPLE_HISTORY), Verdict::VALID);
-        assert_eq!(check(Some(400), SAMPLE_HISTORY), Verdict::VALID);
-        assert!(check(Some(401), SAMPLE_HISTORY).is_invalid());
-        assert_eq!(check(None, "0 invoke read\n0 fail read"), Verdict::vacuous("no operation succeeded"));
     }
 }

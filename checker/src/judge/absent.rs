@@ -7,8 +7,8 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::inference::{self, returns_value};
+use crate::data::CLEAR_OPERATION;
 use crate::hash::HashSet;
-use crate::models::register::CLEAR_OPERATION;
 use crate::reading::Reading;
 use crate::reading::question::{Doubt, Question, Scope};
 use crate::reading::settings::{ANY_WORD, ReadResult, word_of};

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use crate::models::register::CLEAR_OPERATION;
+use crate::data::CLEAR_OPERATION;
 use crate::{Event, History, Kind, Operation, Value};
 
 /// Renames every unconditional `delete` to [`CLEAR_OPERATION`].

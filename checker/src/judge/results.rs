@@ -7,8 +7,8 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use super::inference::is_counter_update;
+use crate::data::update_amount;
 use crate::models::counter::new_value_response;
-use crate::objects::counter::update_amount;
 use crate::{History, Kind, Operation, Outcome, Value};
 
 /// The value of the counter that its updates return. All updates of a history must follow the same convention.

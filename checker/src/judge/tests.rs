@@ -148,8 +148,9 @@ fn checks_transactions_against_the_requested_level() {
 
 #[test]
 fn an_unknown_initial_value_is_the_one_unwritten_value() {
-    let check =
-        |text: &str| judge("rw-register", Some("unknown"), &parse_history(text), Options::default()).expect("a known model");
+    let check = |text: &str| {
+        judge("rw-register", Some("unknown"), &parse_history(text), Options::default()).expect("a known model")
+    };
     let read_txn = |value: &str| format!("0 invoke txn [[r x nil]]\n0 ok txn [[r x {value}]]\n");
     assert!(!check(&read_txn("7")).verdict.is_invalid());
     assert!(!check(&(read_txn("7") + &read_txn("7"))).verdict.is_invalid());

@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Judgement;
 use super::inference::{self, is_read};
+use crate::data::CLEAR_OPERATION;
+use crate::data::update_amount;
 use crate::excerpt::truncate_for_display;
-use crate::models::register::CLEAR_OPERATION;
-use crate::objects::counter::update_amount;
 use crate::{Event, History, Operation, Outcome, Value, Verdict};
 
 /// The operations of a history that a model cannot parse.

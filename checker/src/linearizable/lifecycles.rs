@@ -2,24 +2,12 @@
 //! this data, and both require that each value is inserted once.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::{Call, Decision};
 use crate::Value;
 use crate::hash::HashMap;
-
-/// The effect of a call on the contents of the queue or stack.
-pub(crate) enum Effect<'a> {
-    /// The call inserted this value, or may have inserted it.
-    Insert(&'a Value),
-    /// The call removed this value.
-    Remove(&'a Value),
-    /// The call found the container empty.
-    Empty,
-    /// The call is a pending removal, so it may have removed any value or none.
-    PendingRemove,
-}
+use crate::models::effect::Effect;
 
 /// The positions of the calls that inserted and removed one value.
 #[derive(Clone, Copy, Default)]
@@ -41,28 +29,6 @@ pub(super) struct Lifecycles {
     pub(super) empty_removes: Vec<usize>,
     /// The pending removals, which may have removed any value.
     pub(super) pending_removes: Vec<usize>,
-}
-
-/// Groups the positions of the calls that insert and remove each value. Returns no groups if a removal is pending,
-/// because it may have removed any value.
-pub(crate) fn group_by_value<O, R>(calls: &[Call<O, R>], effect_of: fn(&Call<O, R>) -> Effect<'_>) -> Vec<Vec<usize>> {
-    let mut calls_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-    for (call_index, call) in calls.iter().enumerate() {
-        match effect_of(call) {
-            Effect::Insert(value) | Effect::Remove(value) => calls_by_value.entry(value).or_default().push(call_index),
-            _ if call.ret_value.is_none() => return Vec::new(),
-            _ => {}
-        }
-    }
-    calls_by_value.into_values().collect()
-}
-
-/// Returns the values that completed calls removed.
-pub(crate) fn removed_values<O, R>(calls: &[Call<O, R>], effect_of: fn(&Call<O, R>) -> Effect<'_>) -> BTreeSet<&Value> {
-    calls
-        .iter()
-        .filter_map(|call| if let Effect::Remove(value) = effect_of(call) { Some(value) } else { None })
-        .collect()
 }
 
 /// Returns the calls of a small set of values whose intervals together cover `span`. Each entry of `presences` has an

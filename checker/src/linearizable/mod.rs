@@ -19,7 +19,7 @@ mod cross_check;
 mod evidence;
 mod general;
 mod grow_set;
-pub(crate) mod lifecycles;
+mod lifecycles;
 mod linear_pass;
 mod near_linear;
 mod objects;
@@ -51,6 +51,7 @@ use crate::limits::Budget;
 use crate::models::{Calls, KnownObject, Specification, Undecodable};
 use crate::{Cause, Checker, Evidence, History, Verdict};
 
+pub use crate::engine::Engine;
 pub use by_name::{NAMES, Options, UnknownModel, by_name, cas_register, register};
 pub(crate) use by_name::{parse_initial, split_map};
 
@@ -61,21 +62,6 @@ use general::SearchResult;
 use linear_pass::Violation;
 use near_linear::ZoneResult;
 use split::{ObjectHistory, SplitHistory};
-
-/// The algorithm that decides linearizability.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Engine {
-    /// Uses a near-linear engine if one applies, and the general engine otherwise.
-    #[default]
-    Own,
-    /// Always uses the general engine.
-    General,
-    /// Uses porcupine-rs, which requires the `porcupine` feature. netsplit still computes the evidence for an invalid
-    /// verdict.
-    Porcupine,
-    /// Runs both `Own` and `Porcupine`, which must agree. Requires the `porcupine` feature. See [`is_disagreement`].
-    Both,
-}
 
 /// Decides whether a history is linearizable with respect to a specification.
 #[derive(Clone, Debug)]

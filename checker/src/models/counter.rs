@@ -1,7 +1,7 @@
 //! A counter with exact reads. `add`, `inc` and `dec` change the value, and `read` returns it.
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::objects::counter::update_amount;
+use crate::data::update_amount;
 use crate::{Operation, Value};
 
 /// The counter's value. An `i128` cannot overflow for any history that fits in memory.

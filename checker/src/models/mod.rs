@@ -5,6 +5,7 @@
 
 mod call;
 pub mod counter;
+pub(crate) mod effect;
 pub mod fenced_mutex;
 pub mod kv;
 #[doc(hidden)]

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use super::effect::{Effect, group_by_value, removed_values};
 use super::{Call, Calls, DecodedOp, KnownObject, Model, Specification, Undecodable, outcome_note};
-use crate::linearizable::lifecycles::{Effect, group_by_value, removed_values};
 use crate::{Operation, Value};
 
 /// The contents of a queue. Values are stored oldest first, or sorted if the queue is unordered.

@@ -3,13 +3,17 @@
 //! A refusal that includes the current value ([`Value::refused`]) counts as a read. A compare-and-set, a claim or
 //! a create must not be refused while the register has the value that it expects.
 
+mod anomaly;
+mod roles;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::link::LinkKind;
 use super::{Calls, DecodedOp, Model, RegisterStep, Specification, Undecodable};
 use crate::collect_map::CollectMap;
-use crate::finding::{Anomaly, registers};
+use crate::data::CLEAR_OPERATION;
+use crate::finding::Anomaly;
 use crate::specification::is_quiet;
 use crate::{Evidence, Operation, Value};
 
@@ -160,9 +164,6 @@ impl RegisterSpec {
     }
 }
 
-/// The name of a delete that also succeeds on an empty register.
-pub(crate) const CLEAR_OPERATION: &str = "clear";
-
 const SUPPORTED_OPERATIONS: &str = "read, write, cas, claim, create, delete";
 
 impl Specification for RegisterSpec {
@@ -214,7 +215,7 @@ impl Specification for RegisterSpec {
     }
 
     fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
-        Some(Arc::new(registers::classify(self, operations, evidence)?))
+        Some(Arc::new(roles::classify(self, operations, evidence)?))
     }
 
     fn say(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> String {

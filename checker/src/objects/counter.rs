@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::data::DataType;
+use crate::data::{DataType, update_amount};
 use crate::finding::data::{CounterAnomaly, Updates};
 use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
@@ -34,17 +34,6 @@ pub struct Counter {
     /// Whether reads before `settled_from` may be stale. A stale read may be below the lower bound, but never above the
     /// upper bound.
     pub may_lag: bool,
-}
-
-/// Returns the amount by which `operation` changes the counter, or `None` if it is not a valid update.
-pub(crate) fn update_amount(operation: &Operation<'_>) -> Option<i64> {
-    let argument = operation.argument();
-    let amount = if argument.is_nil() { Some(1) } else { argument.as_int() };
-    match operation.f() {
-        "add" | "inc" | "increment" => amount,
-        "dec" | "decrement" => amount.and_then(i64::checked_neg),
-        _ => None,
-    }
 }
 
 /// A read and the value that it returned.

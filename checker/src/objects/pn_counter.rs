@@ -7,8 +7,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::data::DataType;
-use crate::objects::counter::{Counter, update_amount};
+use crate::data::{DataType, update_amount};
+use crate::objects::counter::Counter;
 use crate::{Checker, History, Operation, Outcome, Verdict};
 
 /// A checker for eventually consistent counters. It accepts the same operations as [`Counter`].

@@ -10,11 +10,13 @@
 //! more lenient in one way: a value that an indeterminate dequeue or drain may have removed is reported as unknown
 //! instead of lost.
 
+mod finding;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::finding::data::QueueAnomaly;
+use self::finding::QueueAnomaly;
 use crate::history::PairingError;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict, sort};
 
@@ -48,16 +50,16 @@ pub struct Counts {
 
 /// The enqueues of one value, grouped by outcome, and the operations that dequeued it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ValueHistory {
-    pub(crate) acked_enqueues: Vec<u64>,
+struct ValueHistory {
+    acked_enqueues: Vec<u64>,
     /// The enqueues with an unknown outcome.
-    pub(crate) pending_enqueues: Vec<u64>,
-    pub(crate) failed_enqueues: Vec<u64>,
-    pub(crate) dequeues: Vec<u64>,
+    pending_enqueues: Vec<u64>,
+    failed_enqueues: Vec<u64>,
+    dequeues: Vec<u64>,
 }
 
 impl ValueHistory {
-    pub(crate) fn possible_enqueue_count(&self) -> usize {
+    fn possible_enqueue_count(&self) -> usize {
         self.acked_enqueues.len() + self.pending_enqueues.len()
     }
 
@@ -69,7 +71,7 @@ impl ValueHistory {
         self.excess_dequeue_count() > 0 && self.possible_enqueue_count() > 0
     }
 
-    pub(crate) fn lost_count(&self) -> usize {
+    fn lost_count(&self) -> usize {
         self.acked_enqueues.len().saturating_sub(self.dequeues.len())
     }
 }

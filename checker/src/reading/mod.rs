@@ -37,7 +37,7 @@ use self::question::{Inference, Question};
 pub use self::settings::Reading;
 use self::table::Table;
 use crate::History;
-use crate::history::lint;
+use crate::lint;
 use crate::records::{Format, FormatError, Records};
 
 /// The records of a file, and the part of their reading that the user has stated.

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::happens_before::bad_pattern;
-use crate::models::register::{CLEAR_OPERATION, Register, RegisterOp, RegisterRet, RegisterSpec};
+use crate::data::CLEAR_OPERATION;
+use crate::models::register::{Register, RegisterOp, RegisterRet, RegisterSpec};
 use crate::models::{Model, NilReads, Specification};
 use crate::{History, Operation, Outcome, Value, Verdict};
 

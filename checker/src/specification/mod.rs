@@ -8,8 +8,10 @@
 //! | `shortener`, `ping_pong` | The specifications |
 //! | `decode` | Translates the operations of a history into their requests and responses |
 //! | `quiet` | Checks requests that were sent one at a time |
+//! | `finding` | Describes a wrong response |
 
 pub(crate) mod decode;
+mod finding;
 mod ping_pong;
 mod quiet;
 pub(crate) mod shortener;

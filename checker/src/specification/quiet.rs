@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::finding::wrong_response;
 use super::ping_pong::{Counts, Exchange, PingPong};
 use super::shortener::{Link, Shortener};
 use super::{Model, UNSUPPORTED, decode, is_quiet, request_name};
 use crate::collect_map::CollectMap;
-use crate::finding::responses::wrong_response;
 use crate::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
 
 /// The name of the checker.

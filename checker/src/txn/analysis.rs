@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::append::key_evidence;
 use super::cycles::{self, Cycle, Dependency, MAX_EXAMPLES};
 use super::decode::{Mop, TxnOutcome, Txns};
+use super::findings::{DependencyCycle, Edge, TransactionAnomaly};
 use super::graph::{Graph, GraphBuilder, PROCESS, REALTIME};
 use super::model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
-use crate::finding::transactions::{DependencyCycle, Edge, TransactionAnomaly};
 use crate::{Evidence, Value, Verdict};
 
 /// The anomalies in a transaction history, and the consistency models that they rule out.

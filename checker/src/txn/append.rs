@@ -7,12 +7,12 @@ use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
 use super::cycles::Dependency;
 use super::decode::{Mop, Txns};
+use super::findings::TransactionAnomaly;
 use super::graph::{GraphBuilder, RW, SCOPES, Traversal, WR, WW};
 use super::model::Model;
 use super::observations::Observations;
 use crate::collect_map::CollectMap;
 use crate::data::DataType;
-use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict, sort};
 
 /// Checks a history of list-append transactions against a consistency model.

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::analysis::Analysis;
 use super::append::{Append, List, Lists};
 use super::decode::{TxnOutcome, Txns};
+use super::findings::TransactionAnomaly;
 use super::model::Anomaly;
 use crate::Value;
-use crate::finding::transactions::TransactionAnomaly;
 
 /// A transaction's earlier operations on one list, which constrain its next read of that list.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 use super::analysis::Analysis;
 use super::decode::{Mop, Txns};
-use crate::finding::transactions::TransactionAnomaly;
+use super::findings::TransactionAnomaly;
 
 /// Adds the lost updates in `txns` to `analysis`. `version_of` returns a value used to group reads of the same version.
 /// Reads in one group are then compared in full.

@@ -23,6 +23,7 @@ mod definitions;
 #[cfg(test)]
 mod definitions_oracle_tests;
 mod exact;
+mod findings;
 pub(crate) mod graph;
 #[cfg(test)]
 mod levels_oracle_tests;

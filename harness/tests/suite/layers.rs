@@ -1,4 +1,4 @@
-//! Checks the layering of the harness: the dependencies between its crates, and the imports inside each crate.
+//! Checks the layering of the workspace: the dependencies between its crates, and the imports inside each crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -50,6 +50,15 @@ fn grouped_imports_are_found() {
     assert_eq!(Vec::from_iter(modules), ["a", "d", "e"]);
 }
 
+/// Returns whether the parent module declares the file at `path` with `#[cfg(test)]`.
+fn is_test_submodule(path: &Path) -> bool {
+    let dir = path.parent().expect("a file is in a directory");
+    let declaration = format!("mod {};", path.file_stem().expect("a file has a name").display());
+    let parent_source = fs::read_to_string(dir.join("mod.rs")).unwrap_or_default();
+    let mut test_items = parent_source.split("#[cfg(test)]\n").skip(1).filter_map(|item| item.lines().next());
+    test_items.any(|item| item.ends_with(&declaration))
+}
+
 /// Returns the imports of the crate in `directory`, which is relative to `harness/`.
 fn import_graph(directory: &str) -> ImportGraph {
     let src_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src");
@@ -60,7 +69,7 @@ fn import_graph(directory: &str) -> ImportGraph {
     {
         let relative_path =
             path.strip_prefix(&src_dir).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
-        let is_test = relative_path.split('/').any(|part| part == "tests");
+        let is_test = relative_path.split('/').any(|part| part == "tests") || is_test_submodule(&path);
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
         if !is_test && !["lib", "main"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
@@ -69,6 +78,26 @@ fn import_graph(directory: &str) -> ImportGraph {
     }
     for (top_module, imported) in &mut imports {
         imported.remove(top_module);
+    }
+    imports
+}
+
+/// Like [`import_graph`], but replaces each name that the crate's root re-exports with the module that it comes from.
+fn resolved_import_graph(directory: &str) -> ImportGraph {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src/lib.rs");
+    let root_source = fs::read_to_string(path).expect("the crate is a library");
+    let mut modules_by_name = BTreeMap::new();
+    for item in root_source.split("\npub use ").skip(1) {
+        let (import, _) = item.split_once(';').expect("an import ends with a semicolon");
+        let (module, names) = import.split_once("::").expect("a re-export names its module");
+        let names = names.split(|character: char| !character.is_ascii_alphanumeric() && character != '_');
+        modules_by_name.extend(names.map(|name| (name, module)));
+    }
+
+    let mut imports = import_graph(directory);
+    for (top_module, imported) in &mut imports {
+        let modules = imported.iter().map(|name| modules_by_name.get(name.as_str()).copied().unwrap_or(name));
+        *imported = modules.filter(|module| module != top_module).map(str::to_owned).collect();
     }
     imports
 }
@@ -168,6 +197,25 @@ fn each_module_of_the_core_uses_only_earlier_modules() {
     assert!(imports["plan"].contains("deployment"), "{imports:?}");
 
     assert_one_way_order(&imports, &[&helpers[..], &data, &systems, &stages, &drivers].concat());
+}
+
+#[test]
+fn each_module_of_the_checker_uses_only_earlier_modules() {
+    let helpers = ["macros", "collect_map", "escape", "hash", "sort"];
+    let histories = ["history", "excerpt", "vocabulary", "lint", "data"];
+    let files = ["records", "reading", "formats"];
+    let interface = ["finding", "verdict", "limits", "engine", "checker"];
+    let anomalies = ["lost_writes", "stale_reads", "double_claims"];
+    let checkers = ["specification", "models", "linearizable", "txn", "registers", "objects"];
+    let drivers = ["facts", "divergence", "judge"];
+    let order = [&helpers[..], &histories, &files, &interface, &anomalies, &checkers, &drivers].concat();
+
+    let imports = resolved_import_graph("../checker");
+    assert!(imports["limits"].contains("verdict"), "`crate::Cause` comes from `verdict`: {imports:?}");
+    let unresolved: Vec<&String> = imports.values().flatten().filter(|name| !imports.contains_key(*name)).collect();
+    assert!(unresolved.is_empty(), "these imports name no module: {unresolved:?}");
+
+    assert_one_way_order(&imports, &order);
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Anomalies of transactions. The names follow Adya's thesis (1999) and Kingsbury and Alvaro, "Elle", VLDB 2020.
 
-use super::{Anomaly, Context, Title};
+use super::model::{Anomaly as Kind, Scope};
 use crate::Value;
-use crate::txn::{Anomaly as Kind, Scope};
+use crate::finding::{Anomaly, Context, Title};
 
 /// Maximum length of a cycle whose description explains every dependency.
 const MAX_EXPLAINED_EDGES: usize = 6;

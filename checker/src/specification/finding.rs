@@ -1,8 +1,8 @@
 //! The finding for a response that the specification of a service rules out.
 
-use super::context::format_value;
-use super::{Anomaly, Context, Title};
-use crate::specification::request_name;
+use super::request_name;
+use crate::finding::context::format_value;
+use crate::finding::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Value};
 
 /// The most requests that a description lists.
@@ -16,7 +16,7 @@ struct WrongResponse {
 }
 
 /// Describes the response to the last of `operations`, which fits none of the `states` that the earlier ones can leave.
-pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Evidence {
+pub(super) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Evidence {
     let key = operations.last().expect("an operation got the response").key();
     let requests: Vec<_> = operations.iter().map(|operation| (operation.index(), describe(operation))).collect();
 

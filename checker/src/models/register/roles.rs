@@ -3,17 +3,17 @@
 //! The linearizability search reports only that a few operations have no valid order. Each function in this module
 //! looks for one kind of anomaly and verifies every ordering that the anomaly's description claims.
 
-use super::{Access, AppliedWrite, RegisterAnomaly};
+use super::anomaly::{Access, AppliedWrite, RegisterAnomaly};
+use super::{RegisterOp, RegisterRet, RegisterSpec};
 use crate::finding::order::counterexample_ops;
 use crate::models::Specification;
-use crate::models::register::{RegisterOp, RegisterRet, RegisterSpec};
 use crate::{Evidence, Operation, Outcome, Value};
 
 /// An operation from the history, which provides the timing, paired with its decoded register access.
 type TimedAccess<'h> = (Operation<'h>, Access);
 
 /// Classifies the counterexample in `evidence`. Returns `None` if it matches no known kind of anomaly.
-pub(crate) fn classify(
+pub(super) fn classify(
     specification: &RegisterSpec,
     operations: &[Operation<'_>],
     evidence: &Evidence,

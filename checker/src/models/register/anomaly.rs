@@ -1,26 +1,22 @@
 //! Anomalies of a register that should be linearizable.
 
-mod roles;
-
-pub(crate) use roles::classify;
-
-use super::context::{format_list, format_value};
-use super::{Anomaly, Context, Title};
+use super::{RegisterOp, RegisterRet};
 use crate::Value;
-use crate::models::register::{RegisterOp, RegisterRet};
+use crate::finding::context::{format_list, format_value};
+use crate::finding::{Anomaly, Context, Title};
 
 /// An operation on a register.
 #[derive(Clone, Debug)]
-pub(crate) struct Access {
-    index: u64,
-    op: RegisterOp,
+pub(super) struct Access {
+    pub(super) index: u64,
+    pub(super) op: RegisterOp,
     /// The result of the operation, or `None` if the operation failed or its outcome is unknown.
-    ret: Option<RegisterRet>,
+    pub(super) ret: Option<RegisterRet>,
 }
 
 /// A known kind of linearizability violation of a register.
 #[derive(Debug)]
-pub(crate) enum RegisterAnomaly {
+pub(super) enum RegisterAnomaly {
     /// `read` observed the `old` value after `new` had replaced it. `old` is `None` for the initial value.
     /// `old_value_op` is
     /// the index of the operation on the old value that completed before the new value was observed.
@@ -45,23 +41,23 @@ pub(crate) enum RegisterAnomaly {
 /// A write that took effect. If the write's own response does not prove when it took effect, `observed_by` is a read
 /// that proves it.
 #[derive(Debug)]
-pub(crate) struct AppliedWrite {
-    write: Access,
-    observed_by: Option<Access>,
+pub(super) struct AppliedWrite {
+    pub(super) write: Access,
+    pub(super) observed_by: Option<Access>,
 }
 
 impl Access {
-    fn is_rejected(&self) -> bool {
+    pub(super) fn is_rejected(&self) -> bool {
         matches!(self.ret, Some(RegisterRet::Refused(_)))
     }
 
     /// Returns the value that the operation stored, or may have stored.
-    fn written_value(&self) -> Option<&Value> {
+    pub(super) fn written_value(&self) -> Option<&Value> {
         self.op.stored_value(self.ret.as_ref())
     }
 
     /// Returns the value that the register held according to the response.
-    fn observed_value(&self) -> Option<&Value> {
+    pub(super) fn observed_value(&self) -> Option<&Value> {
         let ret = self.ret.as_ref()?;
         // A create also succeeds if the register already holds its value.
         let is_ambiguous = matches!((&self.op, ret), (RegisterOp::Create(_), RegisterRet::Done));

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use super::context::format_value;
-use super::replicas::{describe_effect, format_nullable_value};
-use super::{Anomaly, Context, Title};
-use crate::data::{Data, DataType};
-use crate::lost_writes::LostWrite;
-use crate::objects::counter::update_amount;
+use super::LostWrite;
+use crate::data::{Data, DataType, update_amount};
+use crate::finding::context::format_value;
+use crate::finding::replicas::{describe_effect, format_nullable_value};
+use crate::finding::{Anomaly, Context, Title};
 use crate::{Evidence, Value};
 
 #[derive(Debug)]
