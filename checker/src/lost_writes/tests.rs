@@ -70,7 +70,7 @@ fn only_a_write_that_came_later_is_blamed_for_replacing_the_lost_one() {
         let (history, settled_from) = sequential(operations);
         let operations = history.operations().unwrap();
         let data = Data::new(DataType::Register, &operations, settled_from);
-        let summary = find(&data).lost[0].to_finding(&data).summary();
+        let summary = find(&data).lost[0].to_evidence(&data).summary;
         assert!(summary.contains(expected), "{summary}");
     }
 }
