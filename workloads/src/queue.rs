@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use netsplit_checker::finding::Finding;
 use netsplit_checker::objects::total_queue::TotalQueue;
 use netsplit_checker::{Cause, Checker, Evidence, History, Operation, Outcome, Verdict};
 use netsplit_runtime::net::Net;
@@ -72,16 +71,11 @@ impl Checker for DeliveryChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
             Err(pairing_error) => return pairing_error.into(),
         };
-        let mut queue_findings = Vec::new();
-        let mut violations = match TotalQueue.check_with_findings(history, &mut queue_findings) {
+        let mut violations = match TotalQueue.check(history) {
             Verdict::Invalid(violations) => violations,
             Verdict::Unknown(_) => Vec::new(),
             valid_verdict @ Verdict::Valid { .. } => return valid_verdict,
@@ -96,13 +90,6 @@ impl Checker for DeliveryChecker {
         let (confirmed_violations, unconfirmed_violations): (Vec<_>, Vec<_>) =
             violations.into_iter().partition(|evidence| evidence.anomaly != "lost" || is_drained(evidence));
         if !confirmed_violations.is_empty() {
-            // The findings and the evidence are in the same order, so one pass matches them.
-            let mut remaining_evidence = confirmed_violations.iter().peekable();
-            findings.extend(
-                queue_findings
-                    .into_iter()
-                    .filter(|finding| remaining_evidence.next_if_eq(&finding.evidence()).is_some()),
-            );
             return Verdict::Invalid(confirmed_violations);
         }
         let has_missing_values = TotalQueue.counts(history).is_ok_and(|counts| counts.lost > 0);

@@ -7,12 +7,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::capsule::OutputFiles;
+use crate::judge::assessment::Assessment;
 use crate::judge::{Results, Run};
 use crate::pause;
 use crate::plan::case::Case;
 use crate::run_files::{ReportRequest, data_files};
 use crate::simulate::{self, UnfinishedRun};
-pub use crate::trial::{Analysis, Frequency, Trial};
+pub use crate::trial::{Frequency, Trial};
 
 /// Simulates, checks, judges and reports one run.
 ///
@@ -26,11 +27,11 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
 
     // Check: the checkers search the history for violations of the model that the run's contract names.
     let run = Run::new(&case, &recording);
-    let checked = run.check();
+    let verdicts = run.check();
 
     // Judge: a pass needs evidence that the run could have failed (`judge/decide.rs`). The verdict also covers panics,
     // stuck nodes and faults without effect.
-    let results = Results::new(&run, &recording, checked.verdicts);
+    let results = Results::new(&run, &recording, verdicts);
 
     // The assessment adds the anomalies that the design allows, the results under other models, and the opinion of
     // porcupine-rs.
@@ -39,7 +40,6 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     let longest_pause = pause::of_run(&case, &recording, &run.main_phase.operations);
 
     let mut trial = Trial { case, recording, results };
-    let analysis = Analysis { findings: checked.findings, assessment };
 
     // Report: the files present these results. A failure is replayed to record what each node held and sent.
     if !trial.signatures().is_empty() {
@@ -47,13 +47,13 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     }
     let write_error = |error| RunError::Report(dir.clone(), error);
     let files = if command.wants_reports(&trial.case, &trial.results) {
-        ReportRequest::new(&trial, &analysis, &dir).files(command.redis_version())
+        ReportRequest::new(&trial, &assessment, &dir).files(command.redis_version())
     } else {
-        data_files(&trial, &analysis, command.redis_version())
+        data_files(&trial, &assessment, command.redis_version())
     };
     command.save(&trial, &dir, &files.map_err(write_error)?).map_err(write_error)?;
 
-    Ok(SavedTrial { trial, analysis, success_percent, longest_pause, dir })
+    Ok(SavedTrial { trial, assessment, success_percent, longest_pause, dir })
 }
 
 /// The choices that the command line makes for its runs.
@@ -76,7 +76,7 @@ pub struct SavedTrial {
     /// The plan, the recording and the verdict.
     pub trial: Trial,
     /// What the verdict means.
-    pub analysis: Analysis,
+    pub assessment: Assessment,
     /// The share of the main phase's operations that succeeded.
     pub success_percent: usize,
     /// The longest time in which no read, or no other request, succeeded.

@@ -8,7 +8,7 @@ use crate::config::ProgramCluster;
 use crate::judge::Results;
 use crate::judge::assessment::{Anomaly, Assessment};
 use crate::judge::stored::Label;
-use crate::trial::{Analysis, Frequency, Trial};
+use crate::trial::{Frequency, Trial};
 
 /// The files from which the other files of a run can be regenerated.
 const DATA_FILES: [&str; 3] = ["capsule.json", "results.json", "history.jsonl"];
@@ -36,14 +36,14 @@ impl Trial {
         redis_version: Option<&str>,
         frequency: Option<Frequency>,
     ) -> io::Result<OutputFiles> {
-        ReportRequest { frequency, ..ReportRequest::new(self, &self.analyze(), dir) }.files(redis_version)
+        ReportRequest { frequency, ..ReportRequest::new(self, &self.assess(), dir) }.files(redis_version)
     }
 
     /// Like [`Trial::files`], but the report also shows the `command` that measured the frequency.
     #[doc(hidden)]
     pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<OutputFiles> {
-        let analysis = self.analyze();
-        let request = ReportRequest::new(self, &analysis, dir);
+        let assessment = self.assess();
+        let request = ReportRequest::new(self, &assessment, dir);
         ReportRequest { frequency: Some(frequency), frequency_command: Some(command), ..request }.files(None)
     }
 }
@@ -59,7 +59,7 @@ pub struct ReportRequest<'a> {
     /// The run to describe.
     pub trial: &'a Trial,
     /// What the run's verdict means.
-    pub analysis: &'a Analysis,
+    pub assessment: &'a Assessment,
     /// The directory in which the reports will be stored.
     pub directory: &'a Path,
     /// How often other seeds had the same result, if that was measured.
@@ -70,21 +70,25 @@ pub struct ReportRequest<'a> {
 
 impl<'a> ReportRequest<'a> {
     /// Describes a run whose frequency was not measured.
-    pub fn new(trial: &'a Trial, analysis: &'a Analysis, directory: &'a Path) -> ReportRequest<'a> {
-        ReportRequest { trial, analysis, directory, frequency: None, frequency_command: None }
+    pub fn new(trial: &'a Trial, assessment: &'a Assessment, directory: &'a Path) -> ReportRequest<'a> {
+        ReportRequest { trial, assessment, directory, frequency: None, frequency_command: None }
     }
 
     /// Returns all files of the run, including the reports. Returns an error if `netsplit-report` is not linked.
     pub fn files(&self, redis_version: Option<&str>) -> io::Result<OutputFiles> {
         let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
         let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
-        serialize(self.trial, &self.analysis.assessment, render(self), redis_version)
+        serialize(self.trial, self.assessment, render(self), redis_version)
     }
 }
 
 /// Returns only the [`DATA_FILES`] of a run.
-pub(crate) fn data_files(trial: &Trial, analysis: &Analysis, redis_version: Option<&str>) -> io::Result<OutputFiles> {
-    let mut files = serialize(trial, &analysis.assessment, Vec::new(), redis_version)?;
+pub(crate) fn data_files(
+    trial: &Trial,
+    assessment: &Assessment,
+    redis_version: Option<&str>,
+) -> io::Result<OutputFiles> {
+    let mut files = serialize(trial, assessment, Vec::new(), redis_version)?;
     files.retain(|(name, _)| DATA_FILES.contains(name));
     Ok(files)
 }

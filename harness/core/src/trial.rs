@@ -1,7 +1,5 @@
 //! A completed run, and what its verdict means.
 
-use netsplit_checker::finding::Finding;
-
 use crate::judge::assessment::Assessment;
 use crate::judge::signature::Signature;
 use crate::judge::{Results, Run, check_run};
@@ -67,29 +65,5 @@ impl Trial {
     #[doc(hidden)]
     pub fn assess(&self) -> Assessment {
         Run::new(&self.case, &self.recording).assess(&self.results)
-    }
-
-    /// Recovers the analysis of this run. See [`Analysis::recover`].
-    #[doc(hidden)]
-    pub fn analyze(&self) -> Analysis {
-        Analysis::recover(&self.case, &self.recording, &self.results)
-    }
-}
-
-/// The data that a report needs besides the [`Trial`].
-#[derive(Debug)]
-pub struct Analysis {
-    /// The typed form of the checkers' evidence.
-    pub findings: Vec<Finding>,
-    /// The scope of the verdict, and whether the design allows each anomaly.
-    pub assessment: Assessment,
-}
-
-impl Analysis {
-    /// Analyzes a run that has only its results, such as the outcome of a search or a stored run. This repeats the checkers
-    /// if they found a violation.
-    pub fn recover(case: &Case, recording: &Recording, results: &Results) -> Analysis {
-        let run = Run::new(case, recording);
-        Analysis { findings: run.findings(results), assessment: run.assess(results) }
     }
 }

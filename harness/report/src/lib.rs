@@ -25,7 +25,7 @@ mod tests;
 use std::path::Path;
 
 use netsplit_core::capsule::OutputFiles;
-use netsplit_core::pipeline::Analysis;
+use netsplit_core::judge::assessment::Assessment;
 pub use netsplit_core::pipeline::Frequency;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::run_files::{ReportRenderer, ReportRequest};
@@ -105,19 +105,19 @@ impl<'a> Report<'a> {
         plain_summary(&ReportContext::new(self))
     }
 
-    /// Returns [`Report::heading`] and [`Report::summary`] for a run whose analysis the caller has.
+    /// Returns [`Report::heading`] and [`Report::summary`] for a run whose assessment the caller has.
     #[doc(hidden)]
-    pub fn heading_and_summary(&self, analysis: &Analysis) -> (String, Vec<(&'static str, String)>) {
+    pub fn heading_and_summary(&self, assessment: &Assessment) -> (String, Vec<(&'static str, String)>) {
         let mut context = ReportContext::new(self);
-        context.given_analysis = Some(analysis);
+        context.given_assessment = Some(assessment);
         (headline::heading(&context), plain_summary(&context))
     }
 
     /// Returns the name that the title gives the anomaly, such as `Lost write`.
     #[doc(hidden)]
-    pub fn anomaly_name(&self, analysis: &Analysis) -> Option<String> {
+    pub fn anomaly_name(&self, assessment: &Assessment) -> Option<String> {
         let mut context = ReportContext::new(self);
-        context.given_analysis = Some(analysis);
+        context.given_assessment = Some(assessment);
         Some(sentences::anomaly::title_parts(&context, context.counterexample()?.1, "").0)
     }
 
@@ -166,7 +166,7 @@ fn render(request: &ReportRequest<'_>) -> OutputFiles {
     let run = SavedRun::new(request.trial, &Launcher::for_system(request.trial.case.system.name), &capsule);
 
     let mut context = run.context();
-    context.given_analysis = Some(request.analysis);
+    context.given_assessment = Some(request.assessment);
     context.directory = Some(request.directory);
     context.frequency = request.frequency;
     context.frequency_command = request.frequency_command;

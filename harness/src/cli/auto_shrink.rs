@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use netsplit_core::capsule;
 use netsplit_core::judge::Signature;
-use netsplit_core::pipeline::{Analysis, Trial};
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::pipeline::Trial;
 use netsplit_core::run_files::ReportRequest;
 use netsplit_core::shrink::{
     Options, READABLE_OPERATIONS, ShrinkError, ShrinkResult, Size, search_limits, shrink_within, work,
@@ -31,8 +32,8 @@ pub(super) struct ShrunkRun {
     pub(super) original_size: Size,
     /// The result of shrinking.
     pub(super) shrunk: ShrinkResult,
-    /// The analysis of the shrunk run.
-    pub(super) analysis: Analysis,
+    /// The assessment of the shrunk run.
+    pub(super) assessment: Assessment,
     /// The directory that contains the shrunk run's files.
     pub(super) dir: PathBuf,
 }
@@ -79,12 +80,12 @@ pub(super) fn shrink_each_finding(finished_runs: &[FinishedRun], batch: &Batch<'
 
         let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
         let dir = batch.out_dir.join(format!("{}{anomaly_suffix}-shrunk", batch.dir_name(&shrunk.trial.case)));
-        let analysis = shrunk.trial.analyze();
+        let assessment = shrunk.trial.assess();
 
         // Leave `latest` pointing at the original run, because scripts read its files.
-        let files = ReportRequest::new(&shrunk.trial, &analysis, &dir).files(batch.redis_version.as_deref());
+        let files = ReportRequest::new(&shrunk.trial, &assessment, &dir).files(batch.redis_version.as_deref());
         files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
-        shrunk_runs.push(ShrunkRun { original_size: Size::from_plan(&trial.case), shrunk, analysis, dir });
+        shrunk_runs.push(ShrunkRun { original_size: Size::from_plan(&trial.case), shrunk, assessment, dir });
     }
     Ok(shrunk_runs)
 }

@@ -126,7 +126,7 @@ fn check_interpretation(
 
     let mut verdict = catch_panic(|| match &checker {
         Some(checker) => checker.check(facts.history),
-        None if model == Model::Durable => facts.reject_losses(|_| true, &mut Vec::new()),
+        None if model == Model::Durable => facts.reject_losses(|_| true),
         None => divergence::check(&facts),
     });
     let untested = decide_imported(interpretation, &facts, model, &mut verdict);

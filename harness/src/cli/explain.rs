@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use console::Term;
+use netsplit_checker::Verdict;
 use netsplit_checker::formats::{self, Format};
 use netsplit_core::capsule::capsule_path;
-use netsplit_core::judge::{Results, check_run};
+use netsplit_core::judge::{CheckerResult, Results, check_run, run_checkers};
 use netsplit_core::pipeline::Trial;
-use netsplit_core::recording::Recording;
+use netsplit_core::plan::case::Case;
+use netsplit_core::recording::{Recording, digest};
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::simulate;
@@ -82,11 +84,15 @@ pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial> {
     let (capsule, case) = super::replay::read_for_run(&capsule_path, registry)?;
     let replay = || {
         super::replay::require_runnable(&capsule_path, &capsule, &case)?;
-        let recording = simulate::run(&case)?;
-        let results = check_run(&case, &recording);
-        Ok((recording, results))
+        Ok(simulate::run(&case)?)
     };
-    let (recording, mut results) = if path.is_dir() { load_run_dir(path, replay)? } else { replay()? };
+    let (recording, mut results) = if path.is_dir() {
+        load_run_dir(path, &case, replay)?
+    } else {
+        let recording = replay()?;
+        let results = check_run(&case, &recording);
+        (recording, results)
+    };
     if !path.is_dir() && results.digest != capsule.digest && capsule.bug.is_none() {
         let command = Launcher::current().command("replay");
         warn(&format!("warning: this run differs from its capsule; use `{command}` to compare them"));
@@ -124,17 +130,39 @@ const MAX_RUN_DURATION: Duration = Duration::from_secs(1 << 32);
 
 /// Loads the run in `dir`. The saved files do not include network messages, so the run is replayed. If the replay fails
 /// or differs, for example because another version recorded the run, the saved files are used instead.
-fn load_run_dir(dir: &Path, replay: impl FnOnce() -> Result<(Recording, Results)>) -> Result<(Recording, Results)> {
-    let (recording, results) = read_saved_run(dir)?;
+fn load_run_dir(dir: &Path, case: &Case, replay: impl FnOnce() -> Result<Recording>) -> Result<(Recording, Results)> {
+    let (recording, mut results) = read_saved_run(dir)?;
     let reason = match replay() {
-        Ok((full_recording, replayed)) if replayed.digest == results.digest => {
+        Ok(full_recording) if digest::compute(&full_recording) == results.digest => {
+            let replayed = check_run(case, &full_recording);
             return Ok((full_recording, Results { experiments: results.experiments, ..replayed }));
         }
         Ok(_) => "the replay differs from the recorded run".to_owned(),
         Err(error) => error.message,
     };
     warn(&format!("warning: this report lacks the messages and logs that report.html has: {reason}"));
+    add_typed_anomalies(&mut results, case, &recording);
     Ok((recording, results))
+}
+
+/// Checks the saved history to obtain the typed anomalies, which `results.json` does not store. The saved verdicts do not
+/// change, because another version may have reached them. Steps are not compared, because a deployment may add steps.
+fn add_typed_anomalies(saved: &mut Results, case: &Case, recording: &Recording) {
+    if saved.evidence().next().is_none() {
+        return;
+    }
+
+    let current = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
+    for result in &mut saved.verdicts {
+        let Verdict::Invalid(violations) = &mut result.verdict else { continue };
+        for evidence in violations {
+            let same_violation = current.iter().flat_map(CheckerResult::evidence).find(|other| {
+                (&other.anomaly, &other.summary, &other.operations, &other.key)
+                    == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
+            });
+            evidence.typed = same_violation.and_then(|other| other.typed.clone());
+        }
+    }
 }
 
 /// Reads a run from its saved files, which contain everything except network messages and node logs.

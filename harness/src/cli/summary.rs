@@ -10,7 +10,7 @@ use netsplit_core::capsule;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::{CheckerResult, Overall};
-use netsplit_core::pipeline::{Analysis, Trial};
+use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_diagnosis::guesses;
@@ -70,9 +70,9 @@ impl Summary<'_> {
         let primary_failure = self.shrunk_runs.first();
         if let Some(primary_failure) = primary_failure {
             print_failure(primary_failure);
-        } else if let Some((trial, analysis)) = &worst_run.failure {
+        } else if let Some((trial, assessment)) = &worst_run.failure {
             print_important(&format!("seed {}:\n", worst_run.case.seed));
-            print_summary(trial, analysis, trial.results.evidence().next().map(|(_, evidence)| evidence));
+            print_summary(trial, assessment, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
         let worst_trial = worst_run.failure.as_ref().map(|(trial, _)| trial);
         let shown_trial = primary_failure.map(|failure| &failure.shrunk.trial).or(worst_trial);
@@ -199,17 +199,17 @@ pub(super) fn print_rows(rows: &[(String, String)]) {
 }
 
 /// Prints a shrunk failure with its symptom, cause and fix.
-fn print_failure(ShrunkRun { original_size, shrunk, analysis, .. }: &ShrunkRun) {
+fn print_failure(ShrunkRun { original_size, shrunk, assessment, .. }: &ShrunkRun) {
     let size_after = netsplit_core::shrink::Size::from_plan(&shrunk.trial.case);
     let size_change =
         size_after.describe_change_from(original_size).map_or_default(|size_change| format!(", shrunk {size_change}"));
     print_important(&format!("Seed {}{size_change} (signature {}):\n", shrunk.trial.case.seed, shrunk.signature));
-    print_summary(&shrunk.trial, analysis, shrunk.trial.results.evidence_of(&shrunk.signature));
+    print_summary(&shrunk.trial, assessment, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
-pub(super) fn print_summary(trial: &Trial, analysis: &Analysis, evidence: Option<&Evidence>) {
-    let (heading, summary) = Report::of_trial(trial).heading_and_summary(analysis);
+pub(super) fn print_summary(trial: &Trial, assessment: &Assessment, evidence: Option<&Evidence>) {
+    let (heading, summary) = Report::of_trial(trial).heading_and_summary(assessment);
     output::print_title(trial.results.overall, &heading);
     for (label, line) in &summary {
         output::print_labeled(label, line);

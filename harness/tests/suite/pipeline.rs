@@ -11,6 +11,7 @@ use netsplit::plan::{BadConfig, Config};
 use netsplit::registry::Registry;
 use netsplit_checker::{Checker, Evidence, History, Verdict};
 use netsplit_core::capsule::OutputFiles;
+use netsplit_core::judge::check_run;
 use netsplit_core::pipeline::{self, Command};
 use netsplit_core::plan::case::Case;
 use netsplit_workloads::{Workload, retarget};
@@ -69,7 +70,10 @@ fn a_run_with_its_reports_calls_a_checker_once() {
     let Ok(run) = pipeline::run(plan().unwrap(), &InMemory) else { panic!("the run needs no external program") };
     assert_eq!((run.trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
 
-    // A bare `Trial` has no findings, which shows that the count notices a second check.
     run.trial.files(&run.dir, None, None).unwrap();
+    assert_eq!(CHECK_COUNT.load(Ordering::Relaxed), 1, "the reports of a bare `Trial` need no second check");
+
+    // The count does notice a second check.
+    check_run(&run.trial.case, &run.trial.recording);
     assert_eq!(CHECK_COUNT.load(Ordering::Relaxed), 2);
 }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::facts::Facts;
-use netsplit_checker::finding::Finding;
 use netsplit_checker::lost_writes::LostWrite;
 use netsplit_checker::{Actor, Operation, Outcome, Value, Verdict};
 use netsplit_nemesis::family::Family;
@@ -13,16 +12,11 @@ use netsplit_runtime::system::LossReason;
 /// The name under which the results list this check.
 pub const CHECKER_NAME: &str = "durable";
 
-/// Rejects the lost writes that none of the `excuses` explains, and appends their findings. `surviving_writes` has the
-/// indexes of the lost writes that an intact disk still had.
-pub fn check(
-    facts: &Facts<'_>,
-    excuses: &[LossReason],
-    surviving_writes: &BTreeSet<u64>,
-    findings: &mut Vec<Finding>,
-) -> Verdict {
+/// Rejects the lost writes that none of the `excuses` explains. `surviving_writes` has the indexes of the lost
+/// writes that an intact disk still had.
+pub fn check(facts: &Facts<'_>, excuses: &[LossReason], surviving_writes: &BTreeSet<u64>) -> Verdict {
     let circumstances = Circumstances::new(facts, surviving_writes);
-    facts.reject_losses(|loss| circumstances.find_reason(excuses, loss).is_none(), findings)
+    facts.reject_losses(|loss| circumstances.find_reason(excuses, loss).is_none())
 }
 
 /// Returns whether the fault with this name can destroy synced data.

@@ -232,7 +232,7 @@ impl Results {
 /// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let run = Run::new(case, recording);
-    Results::new(&run, recording, run.check().verdicts)
+    Results::new(&run, recording, run.check())
 }
 
 /// The exit code for an internal failure of the harness.

@@ -2,9 +2,8 @@
 
 use std::borrow::Cow;
 
-use netsplit_checker::facts::{Checked, Facts, HistoryChecks, Schema};
-use netsplit_checker::finding::Finding;
-use netsplit_checker::history::lint;
+use netsplit_checker::facts::{Facts, HistoryChecks, Schema};
+use netsplit_checker::lint;
 use netsplit_checker::specification::{QuietPhase, is_quiet};
 use netsplit_checker::{Cause, History, Verdict};
 use netsplit_runtime::system::{LossReason, Offer};
@@ -16,7 +15,7 @@ use super::contract::Contract;
 use super::decide::{Decision, Outcome, decide};
 use super::precedence::Sources;
 use super::sources::CommonSources;
-use super::{CheckerResult, Results, durability, surviving_copies};
+use super::{CheckerResult, durability, surviving_copies};
 use crate::deployment::{Simulated, Slot};
 use crate::model::Model;
 use crate::plan::case::Case;
@@ -77,37 +76,31 @@ impl<'r> Run<'r> {
     }
 
     /// Runs the checkers that decide the verdict. If the history is malformed, the only result is the lint error.
-    pub(crate) fn check(&self) -> Checked {
+    pub(crate) fn check(&self) -> Vec<CheckerResult> {
         match lint::first_irregularity(self.history) {
             Some(finding) => {
                 let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
-                Checked { verdicts: vec![CheckerResult { checker: "lint".into(), verdict }], findings: Vec::new() }
+                vec![CheckerResult { checker: "lint".into(), verdict }]
             }
             None => self.check_with(&self.checks_of(self.contract.model)),
         }
     }
 
-    /// Runs the checkers again if they found a violation, and returns their typed findings. [`Results`] does not store them.
-    pub(crate) fn findings(&self, results: &Results) -> Vec<Finding> {
-        if results.evidence().next().is_some() { self.check().findings } else { Vec::new() }
-    }
-
     /// Runs `checks`, followed by the check for lost writes if the contract calls for it.
-    pub(super) fn check_with(&self, checks: &HistoryChecks<'_>) -> Checked {
-        let mut checked = checks.run();
+    pub(super) fn check_with(&self, checks: &HistoryChecks<'_>) -> Vec<CheckerResult> {
+        let mut results = checks.run();
         let excuses = self.contract.excuses_for_losses(self.case.model());
-        let Some(excuses) = self.facts.schema.data_type.and(excuses) else { return checked };
+        let Some(excuses) = self.facts.schema.data_type.and(excuses) else { return results };
 
         // A loss that already violates the design's consistency model must not count as a second bug.
         let is_required = self.contract.model == Model::Durable;
-        if is_required || !checked.verdicts.iter().any(|result| result.verdict.is_invalid()) {
-            let verdict =
-                durability::check(&self.facts, excuses, &self.contract.surviving_writes, &mut checked.findings);
+        if is_required || !results.iter().any(|result| result.verdict.is_invalid()) {
+            let verdict = durability::check(&self.facts, excuses, &self.contract.surviving_writes);
             if is_required || verdict.is_invalid() {
-                checked.verdicts.push(CheckerResult { checker: durability::CHECKER_NAME.into(), verdict });
+                results.push(CheckerResult { checker: durability::CHECKER_NAME.into(), verdict });
             }
         }
-        checked
+        results
     }
 
     /// Returns the checkers of `model`: those of the workload, and the one for the quiet phase.
@@ -179,5 +172,5 @@ fn schema(case: &Case, history: &History) -> Schema {
 
 /// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
 pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<CheckerResult> {
-    Run::of_history(case, history, error_kinds).check().verdicts
+    Run::of_history(case, history, error_kinds).check()
 }

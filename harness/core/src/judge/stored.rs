@@ -169,7 +169,7 @@ impl StoredRun {
         let mut checks = run.checks_of(run.contract.model);
         configure(&mut checks.checkers);
 
-        let findings = run.check_with(&checks).verdicts.into_iter().map(Detection::Result);
+        let findings = run.check_with(&checks).into_iter().map(Detection::Result);
         let Judgment { overall, verdicts, vacuous, .. } =
             precedence::combine(findings.chain(sources::missing_evidence(&run)));
 

@@ -1,6 +1,5 @@
 //! Selects the checkers for each Maelstrom workload, and adapts netsplit's checkers to Maelstrom's operation names.
 
-use netsplit_checker::finding::Finding;
 use netsplit_checker::judge::judge;
 use netsplit_checker::linearizable::Options;
 use netsplit_checker::objects::kafka::Kafka;
@@ -74,15 +73,11 @@ impl Checker for BroadcastChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let mut history = history.clone();
         for event in history.events.iter_mut().filter(|event| &*event.f == "broadcast") {
             event.f = "add".into();
         }
-        self.0.check_with_findings(&history, findings)
+        self.0.check(&history)
     }
 }
 

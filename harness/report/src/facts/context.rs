@@ -4,11 +4,9 @@ use std::cell::OnceCell;
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::judge::assessment::{AnomalyClass, Assessment, Basis};
 use netsplit_core::judge::claims::is_trade_off;
-use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::logins::Logins;
 use netsplit_nemesis::Step;
 use netsplit_runtime::annotations::failures::FailureReason;
@@ -21,8 +19,8 @@ use super::account::operations::written_value;
 use super::account::{Account, Miss};
 use super::attribution::Attribution;
 use super::plan_command::{CommandMatch, infer_config, reconstruct_command};
-use crate::judge::Results;
 use crate::judge::signature::RECOVERY_CHECKER;
+use crate::judge::{Results, Run};
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -49,9 +47,9 @@ pub struct ReportContext<'a> {
     pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(crate) directory: Option<&'a Path>,
-    /// The analysis of the run, if the caller has it.
-    pub(crate) given_analysis: Option<&'a Analysis>,
-    recovered_analysis: OnceCell<Analysis>,
+    /// The assessment of the run, if the caller has it.
+    pub(crate) given_assessment: Option<&'a Assessment>,
+    computed_assessment: OnceCell<Assessment>,
     /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
@@ -78,8 +76,8 @@ impl<'a> ReportContext<'a> {
             frequency: report.frequency,
             frequency_command: None,
             directory: None,
-            given_analysis: None,
-            recovered_analysis: OnceCell::new(),
+            given_assessment: None,
+            computed_assessment: OnceCell::new(),
             operations,
             end: last_event_time.max(report.results.simulated),
             logins: Logins::from_plan(report.case),
@@ -89,14 +87,10 @@ impl<'a> ReportContext<'a> {
         }
     }
 
-    fn analysis(&self) -> &Analysis {
-        let recover = || Analysis::recover(self.case, self.recording, self.results);
-        self.given_analysis.unwrap_or_else(|| self.recovered_analysis.get_or_init(recover))
-    }
-
     /// Returns the scope of the verdict.
     pub(crate) fn assessment(&self) -> &Assessment {
-        &self.analysis().assessment
+        let assess = || Run::new(self.case, self.recording).assess(self.results);
+        self.given_assessment.unwrap_or_else(|| self.computed_assessment.get_or_init(assess))
     }
 
     /// Returns whether the design had to pass the check that the report is about.
@@ -118,11 +112,6 @@ impl<'a> ReportContext<'a> {
             && self.counterexample().is_some()
             && !self.is_outside_guarantees()
             && self.assessment().allows_all_violations()
-    }
-
-    /// Returns the typed findings of the checkers that found a violation.
-    pub(crate) fn findings(&self) -> &[Finding] {
-        &self.analysis().findings
     }
 
     /// Returns the recorded facts that led to the counterexample, if the nodes reported their state.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
 use netsplit_core::judge::assessment::Anomaly;
 use netsplit_runtime::node::monitor::Violation;
@@ -10,15 +9,6 @@ use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::context::ReportContext;
 use crate::judge::invariants::violation_to_result;
-
-/// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
-pub(crate) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Finding> {
-    context.findings().iter().find(|finding| {
-        let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
-        (anomaly, summary, operations, key)
-            == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
-    })
-}
 
 /// Returns the contradiction between nodes that `evidence` describes, if it describes one.
 pub(crate) fn find_violation<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<&'r Violation> {
@@ -34,7 +24,7 @@ pub(crate) fn counterexample_operations<'s, 'a>(
     context: &'s ReportContext<'a>,
     evidence: &Evidence,
 ) -> Vec<&'s Operation<'a>> {
-    let supporting_indices = typed_finding(context, evidence).map_or_default(Finding::supporting_operations);
+    let supporting_indices = evidence.typed.as_ref().map_or_default(|anomaly| anomaly.supporting_operations());
     let indices: BTreeSet<u64> =
         evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting_indices).collect();
     indices.into_iter().filter_map(|index| context.operation(index)).collect()

@@ -1,6 +1,6 @@
 //! The title and description of a violation, in the workload's own terms.
 //!
-//! Checkers provide both through a typed `Finding`. For evidence without a finding, the title comes from the
+//! Checkers provide both through the typed anomaly in their evidence. For other evidence, the title comes from the
 //! anomaly's stable name and the description is the checker's summary.
 
 use netsplit_checker::finding::Context;
@@ -16,7 +16,7 @@ use super::programs::checks::FailedCheck;
 use crate::facts::account::loss::LossKind;
 use crate::facts::account::operations::{MissedWrite, seen_value, unnamed_stale_read};
 use crate::facts::context::ReportContext;
-use crate::facts::counterexample::{counted_loss, find_violation, is_stale_at_every_node, typed_finding};
+use crate::facts::counterexample::{counted_loss, find_violation, is_stale_at_every_node};
 use crate::facts::lost_append::LostAppend;
 use crate::facts::survivors::{final_loss, is_value_held_elsewhere};
 use crate::judge::invariants;
@@ -172,8 +172,8 @@ fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &
     if unnamed_stale_read(context, evidence).is_some() {
         return parts("Stale read", "missed an acknowledged write");
     }
-    if let Some(finding) = typed_finding(context, evidence) {
-        let title = finding.title(&finding_context(context));
+    if let Some(anomaly) = &evidence.typed {
+        let title = anomaly.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
             "found no value after an earlier read had returned a value"
         } else if title.name == "Double claim"
@@ -231,8 +231,8 @@ pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
             observer.index()
         );
     }
-    if let Some(finding) = typed_finding(context, evidence) {
-        let description = finding.describe(&finding_context(context));
+    if let Some(anomaly) = &evidence.typed {
+        let description = anomaly.describe(&evidence.key, &finding_context(context));
         return match LostAppend::find(context, evidence) {
             Some(LostAppend { writer, key, element }) => {
                 let [element, key] = [element, key].map(|value| truncate(&value.to_string()));

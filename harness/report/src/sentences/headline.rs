@@ -12,7 +12,7 @@ use super::{anomaly, assessment_text, formatting, guarantee};
 use crate::facts::account::Account;
 use crate::facts::account::operations::{MissedWrite, seen_value};
 use crate::facts::context::ReportContext;
-use crate::facts::counterexample::{counterexample_operations, typed_finding};
+use crate::facts::counterexample::counterexample_operations;
 use crate::judge::{CheckerResult, Overall};
 use crate::recording::StuckNode;
 
@@ -51,7 +51,7 @@ pub(crate) fn heading(context: &ReportContext<'_>) -> String {
 /// Returns the one sentence that introduces the first figure, or `None` if no figure shows the violation at a glance.
 pub(crate) fn lead(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Option<String> {
     let (_, evidence) = context.counterexample().filter(|_| FailedCheck::first(context).is_none())?;
-    let is_plain = typed_finding(context, evidence).is_some() && evidence.operations.len() <= MAX_NAMED_OPERATIONS;
+    let is_plain = evidence.typed.is_some() && evidence.operations.len() <= MAX_NAMED_OPERATIONS;
     if account.is_none() && !is_plain {
         return None;
     }

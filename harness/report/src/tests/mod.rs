@@ -104,6 +104,7 @@ fn stale_read_evidence(text: &str) -> Evidence {
         culprit: Some(3),
         legal: vec![text.into()],
         key: text.into(),
+        ..Evidence::default()
     }
 }
 

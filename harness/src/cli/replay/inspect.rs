@@ -129,7 +129,7 @@ fn report_run(path: &Path, capsule: &Capsule, trial: &Trial) {
     print_important(&status.describe());
     match status {
         FailureStatus::Different { .. } | FailureStatus::Unidentified(_) | FailureStatus::New(_) => {
-            print_summary(trial, &trial.analyze(), results.evidence().next().map(|(_, evidence)| evidence));
+            print_summary(trial, &trial.assess(), results.evidence().next().map(|(_, evidence)| evidence));
         }
         FailureStatus::Inconclusive => {
             if let Some(reason) = &results.vacuous {

@@ -9,7 +9,7 @@ use netsplit_core::capsule::OutputFiles;
 use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
 use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::{Overall, Results};
-use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial, Trial};
+use netsplit_core::pipeline::{self, RunError, SavedTrial, Trial};
 use netsplit_core::plan::case::Case;
 
 use super::Batch;
@@ -39,7 +39,7 @@ pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) notes: ProgramNotes,
     /// The complete run, retained only if it is among the first runs with one of its findings. It is used for shrinking
     /// and for the summary.
-    pub(in crate::cli) failure: Option<(Trial, Analysis)>,
+    pub(in crate::cli) failure: Option<(Trial, Assessment)>,
 }
 
 impl FinishedRun {
@@ -67,7 +67,7 @@ impl Batch<'_> {
 
     /// Runs one plan, and keeps the data for the summary.
     pub(super) fn run_case(&self, case: Case) -> Result<FinishedRun, SeedError> {
-        let SavedTrial { trial, analysis, success_percent, longest_pause, dir } =
+        let SavedTrial { trial, assessment, success_percent, longest_pause, dir } =
             pipeline::run(case, self).map_err(|error| match error {
                 RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
                 RunError::Report(dir, error) => SeedError::Fatal(write_error(&dir, &error).message),
@@ -77,15 +77,15 @@ impl Batch<'_> {
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),
-            assessment: analysis.assessment.clone(),
+            assessment: assessment.clone(),
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
-            anomaly_name: has_failed.then(|| Report::of_trial(&trial).anomaly_name(&analysis)).flatten(),
+            anomaly_name: has_failed.then(|| Report::of_trial(&trial).anomaly_name(&assessment)).flatten(),
             success_percent,
             longest_pause,
             notes: ProgramNotes::collect(&trial, &self.source),
-            failure: has_failed.then_some((trial, analysis)),
+            failure: has_failed.then_some((trial, assessment)),
         })
     }
 }

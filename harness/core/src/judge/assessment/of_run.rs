@@ -177,8 +177,7 @@ impl<'a, 'r> Assessor<'a, 'r> {
         let (_, cell) = self.by_model.iter().find(|(other, _)| *other == model).expect("no other model is checked");
         cell.get_or_init(|| {
             let checks = self.run.checks_of(model);
-            let mut results =
-                if model == self.run.contract.model { self.verdicts.to_vec() } else { checks.run().verdicts };
+            let mut results = if model == self.run.contract.model { self.verdicts.to_vec() } else { checks.run() };
             results.retain(|CheckerResult { checker: name, .. }| {
                 name != specification::CHECKER_NAME && checks.checkers.iter().any(|checker| checker.name() == name)
             });

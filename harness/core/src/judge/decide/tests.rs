@@ -76,7 +76,7 @@ fn decide_text(model: Model, text: &str, terms: &Terms) -> Decision {
             checker.set_limits(terms.limits);
             checker.check(&history)
         }
-        None => durability::check(&facts, &[], &std::collections::BTreeSet::new(), &mut Vec::new()),
+        None => durability::check(&facts, &[], &std::collections::BTreeSet::new()),
     };
     decide(&terms.contract, &facts, terms.shortfall, model, &verdict)
 }

@@ -128,7 +128,7 @@ fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&st
 #[cfg(test)]
 mod tests {
     use netsplit_checker::Checker;
-    use netsplit_checker::history::lint;
+    use netsplit_checker::lint;
     use netsplit_checker::objects::set_full::SetFull;
 
     use super::*;

@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::data::transaction_steps;
-use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome, Value};
 
 use crate::facts::context::ReportContext;
-use crate::facts::counterexample::{counterexample_operations, typed_finding};
+use crate::facts::counterexample::counterexample_operations;
 
 /// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
 const MISSED_WRITE_ANOMALIES: [&str; 5] = ["lost", "stale-read", "non-linearizable", "lost-update", "overwritten"];
@@ -47,7 +46,7 @@ impl<'r> MissedWrite<'r> {
         }
 
         let culprit = context.operation(evidence.culprit?)?;
-        let rivals = typed_finding(context, evidence).and_then(Finding::rivals);
+        let rivals = evidence.typed.as_ref().and_then(|anomaly| anomaly.rivals());
         if rivals.is_some() || evidence.anomaly == "lost-update" {
             return MissedWrite::between_updates(&operations, rivals);
         }
@@ -253,7 +252,7 @@ pub(crate) fn text(value: &Value) -> String {
 /// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from
 /// before an acknowledged write, and nothing else can have restored that value.
 pub(crate) fn unnamed_stale_read<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
-    if !typed_finding(context, evidence).is_some_and(Finding::is_fallback) {
+    if !evidence.typed.as_ref().is_some_and(|anomaly| anomaly.is_fallback()) {
         return None;
     }
     MissedWrite::find(context, evidence).filter(|missed| missed.is_stale_read(context))
