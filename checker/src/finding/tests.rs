@@ -12,13 +12,12 @@ use crate::{Checker, Linearizable, Value, Verdict, linearizable, models};
 /// Returns the name and description of the first finding. Events are separated by semicolons and are 1 ms apart.
 fn describe_first_finding(checker: &dyn Checker, events: &str) -> (&'static str, String) {
     let history = parse_history(&events.replace(';', "\n"));
-    let mut findings = Vec::new();
-    let verdict = checker.check_with_findings(&history, &mut findings);
-    assert_eq!(verdict, checker.check(&history));
-    assert_eq!(verdict, Verdict::Invalid(findings.iter().map(|finding| finding.evidence().clone()).collect()));
+    let Verdict::Invalid(violations) = checker.check(&history) else { panic!("the history is invalid") };
+    assert!(violations.iter().all(|evidence| evidence.typed.is_some()), "{violations:?}");
+    let anomaly = violations[0].typed.as_ref().expect("every violation is typed");
     let operations = history.operations().expect("the history is well formed");
     let context = Context::default().with_operations(&operations);
-    (findings[0].title(&context).name, findings[0].describe(&context))
+    (anomaly.title(&context).name, anomaly.describe(&violations[0].key, &context))
 }
 
 fn describe_register_finding(events: &str) -> (&'static str, String) {
@@ -242,4 +241,16 @@ fn a_divergence_names_the_writes_of_both_values() {
     let writes = "Operation #0 at n1 wrote 1, and #2 at n2 wrote 2. Both writes were acknowledged. Read #4 at n1";
     assert!(describe("2").starts_with(writes), "{}", describe("2"));
     assert!(!describe("nil").contains("Both writes"));
+}
+
+#[test]
+fn stored_evidence_equals_the_original_without_its_typed_anomaly() {
+    let history = parse_history("0 invoke read x=nil\n0 ok read x=1");
+    let Verdict::Invalid(violations) = linearizable::register().check(&history) else { panic!("1 was never written") };
+    let json = serde_json::to_string(&violations[0]).expect("evidence is serializable");
+    let stored: crate::Evidence = serde_json::from_str(&json).expect("the JSON was just written");
+
+    assert_eq!(stored, violations[0]);
+    assert!(violations[0].typed.is_some() && stored.typed.is_none());
+    assert!(!json.contains("typed"), "{json}");
 }

@@ -3,12 +3,17 @@
 //! A refusal that includes the current value ([`Value::refused`]) counts as a read. A compare-and-set, a claim or
 //! a create must not be refused while the register has the value that it expects.
 
+mod anomaly;
+mod roles;
+
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::link::LinkKind;
 use super::{Calls, DecodedOp, Model, RegisterStep, Specification, Undecodable};
 use crate::collect_map::CollectMap;
-use crate::finding::{Finding, registers};
+use crate::data::CLEAR_OPERATION;
+use crate::finding::Anomaly;
 use crate::specification::is_quiet;
 use crate::{Evidence, Operation, Value};
 
@@ -159,9 +164,6 @@ impl RegisterSpec {
     }
 }
 
-/// The name of a delete that also succeeds on an empty register.
-pub(crate) const CLEAR_OPERATION: &str = "clear";
-
 const SUPPORTED_OPERATIONS: &str = "read, write, cas, claim, create, delete";
 
 impl Specification for RegisterSpec {
@@ -212,8 +214,8 @@ impl Specification for RegisterSpec {
         ret.is_some() && (op.observed_value(ret).is_some() || *op == RegisterOp::Delete)
     }
 
-    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        Some(Finding::from_rendered_evidence(registers::classify(self, operations, evidence)?, evidence.clone()))
+    fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Arc<dyn Anomaly>> {
+        Some(Arc::new(roles::classify(self, operations, evidence)?))
     }
 
     fn say(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> String {

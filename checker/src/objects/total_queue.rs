@@ -10,12 +10,13 @@
 //! more lenient in one way: a value that an indeterminate dequeue or drain may have removed is reported as unknown
 //! instead of lost.
 
+mod finding;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::finding::Finding;
-use crate::finding::data::QueueAnomaly;
+use self::finding::QueueAnomaly;
 use crate::history::PairingError;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict, sort};
 
@@ -49,16 +50,16 @@ pub struct Counts {
 
 /// The enqueues of one value, grouped by outcome, and the operations that dequeued it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ValueHistory {
-    pub(crate) acked_enqueues: Vec<u64>,
+struct ValueHistory {
+    acked_enqueues: Vec<u64>,
     /// The enqueues with an unknown outcome.
-    pub(crate) pending_enqueues: Vec<u64>,
-    pub(crate) failed_enqueues: Vec<u64>,
-    pub(crate) dequeues: Vec<u64>,
+    pending_enqueues: Vec<u64>,
+    failed_enqueues: Vec<u64>,
+    dequeues: Vec<u64>,
 }
 
 impl ValueHistory {
-    pub(crate) fn possible_enqueue_count(&self) -> usize {
+    fn possible_enqueue_count(&self) -> usize {
         self.acked_enqueues.len() + self.pending_enqueues.len()
     }
 
@@ -70,7 +71,7 @@ impl ValueHistory {
         self.excess_dequeue_count() > 0 && self.possible_enqueue_count() > 0
     }
 
-    pub(crate) fn lost_count(&self) -> usize {
+    fn lost_count(&self) -> usize {
         self.acked_enqueues.len().saturating_sub(self.dequeues.len())
     }
 }
@@ -140,7 +141,7 @@ impl TotalQueue {
     }
 }
 
-fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_drain: Option<u64>) -> Option<Finding> {
+fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_drain: Option<u64>) -> Option<Evidence> {
     let ValueHistory { acked_enqueues, pending_enqueues, failed_enqueues, dequeues } = value_history;
     let (anomaly_name, operations) = if value_history.lost_count() > 0 {
         ("lost", acked_enqueues.clone())
@@ -167,7 +168,7 @@ fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_dr
         history: value_history.clone(),
         drain: last_drain.filter(|last_drain| acked_enqueues.iter().all(|enqueue| enqueue < last_drain)),
     };
-    Some(Finding::new(anomaly, evidence))
+    Some(evidence.with_anomaly(anomaly))
 }
 
 impl Checker for TotalQueue {
@@ -175,10 +176,8 @@ impl Checker for TotalQueue {
         "total-queue"
     }
 
-    check_without_findings!();
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        check_delivery(history, findings, false)
+    fn check(&self, history: &History) -> Verdict {
+        check_delivery(history, false)
     }
 }
 
@@ -188,11 +187,11 @@ impl Checker for AtLeastOnceQueue {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        check_delivery(history, &mut Vec::new(), true)
+        check_delivery(history, true)
     }
 }
 
-fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redelivery: bool) -> Verdict {
+fn check_delivery(history: &History, allows_redelivery: bool) -> Verdict {
     let (histories, pending_removals) = try_verdict!(collect_value_histories(history));
     if histories
         .values()
@@ -212,7 +211,7 @@ fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redeliv
     let checked_values = histories
         .iter()
         .filter(|((key, _), value_history)| value_history.lost_count() == 0 || !excused_losses.contains_key(key));
-    let violations: Vec<Finding> = checked_values
+    let violations: Vec<Evidence> = checked_values
         .filter(|(_, value_history)| !(allows_redelivery && value_history.is_redelivered()))
         .filter_map(|((key, value), value_history)| {
             check_value(key, value, value_history, pending_removals.get(key).and_then(|queue| queue.last_drain))
@@ -222,7 +221,7 @@ fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redeliv
     let reason = (excused_count > 0).then(|| {
         format!("{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them")
     });
-    Verdict::from_findings(violations, findings, reason, Verdict::VALID)
+    Verdict::from_violations(violations, reason, || Verdict::VALID)
 }
 
 #[cfg(test)]

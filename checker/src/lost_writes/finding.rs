@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use super::context::format_value;
-use super::replicas::{describe_effect, format_nullable_value};
-use super::{Anomaly, Context, Finding, Title};
-use crate::data::{Data, DataType};
-use crate::lost_writes::LostWrite;
-use crate::objects::counter::update_amount;
+use super::LostWrite;
+use crate::data::{Data, DataType, update_amount};
+use crate::finding::context::format_value;
+use crate::finding::replicas::{describe_effect, format_nullable_value};
+use crate::finding::{Anomaly, Context, Title};
 use crate::{Evidence, Value};
 
 #[derive(Debug)]
@@ -27,7 +26,7 @@ enum Effect {
 
 impl LostWrite<'_> {
     /// Describes the loss, which was found in `data`.
-    pub fn to_finding(&self, data: &Data<'_>) -> Finding {
+    pub fn to_evidence(&self, data: &Data<'_>) -> Evidence {
         let object = &data.objects[self.key];
         let write = self.write.index();
         let read = self.read.index();
@@ -58,7 +57,7 @@ impl LostWrite<'_> {
             culprit: Some(read),
             ..Evidence::new("lost", self.key, operations).sorted()
         };
-        Finding::new(Loss { write, read, effect }, evidence)
+        evidence.with_anomaly(Loss { write, read, effect })
     }
 }
 
