@@ -123,7 +123,8 @@ impl<'h> Operation<'h> {
 
     /// Returns whether this operation succeeded before `other` started.
     pub(crate) fn precedes(&self, other: &Operation<'_>) -> bool {
-        self.is_ok() && self.completed_at() < Some(other.invoked_at())
+        let is_earlier_in_process = || self.invoked_at() < other.invoked_at() && self.process() == other.process();
+        self.is_ok() && (self.completed_at() < Some(other.invoked_at()) || is_earlier_in_process())
     }
 
     /// Returns the index of the invocation. Evidence refers to the operation by this number.

@@ -53,6 +53,8 @@ pub(super) struct Pairing {
     /// The first event that no later event can pair.
     first_unpaired: Option<Unpaired>,
     invocation_count: usize,
+    /// Whether a process has invoked an operation while another was open.
+    pub(super) has_ties: bool,
 }
 
 /// The ends of the queue of a process. [`Pairing::successors`] has the links between them.
@@ -92,6 +94,7 @@ impl Pairing {
             Some(open) => {
                 self.successors.insert(open.newest, Successor { position, time });
                 open.newest = position;
+                self.has_ties = true;
             }
             idle @ None => *idle = Some(OpenInvocations { oldest: position, newest: position }),
         }

@@ -15,6 +15,10 @@ use crate::hash::HashSet;
 
 /// The events of a run in recorded order, including the nemesis events.
 ///
+/// An operation precedes another if it completes before the other is invoked, or if the same process invoked it earlier.
+/// The second rule only adds something for a coarse clock: a process may invoke an operation before the completion of
+/// its previous one, if both events have the same time.
+///
 /// # Examples
 ///
 /// ```
@@ -242,6 +246,11 @@ impl History {
     fn operation_invoked_at(&self, position: usize) -> Operation<'_> {
         let completed_at = self.pairing.distance(position).map_or(NO_POSITION, |distance| to_u32(position + distance));
         Operation::new(self, Span { invoked_at: to_u32(position), completed_at })
+    }
+
+    /// Returns whether any operations of one process overlap.
+    pub(crate) fn has_ties(&self) -> bool {
+        self.pairing.has_ties
     }
 
     /// Counts the client operations, processes and keys, without reading the events.

@@ -231,10 +231,10 @@ fn never_written_evidence<Op, Ret>(read: &Call<Op, Ret>, description: &str, is_r
 /// Describes one call and its direct predecessors in real-time order. Predecessors that follow by transitivity are
 /// omitted.
 fn describe_step<Op, Ret>(calls: &[Call<Op, Ret>], call: &Call<Op, Ret>, description: &str) -> String {
-    let predecessors = || calls.iter().filter(|other| other.ret < call.call);
-    let latest_invocation = predecessors().map(|other| other.call).max().unwrap_or_default();
-    let direct_predecessors: Vec<String> = predecessors()
-        .filter(|other| other.ret >= latest_invocation)
+    let predecessors: Vec<_> = calls.iter().filter(|other| other.precedes(call)).collect();
+    let direct_predecessors: Vec<String> = predecessors
+        .iter()
+        .filter(|other| !predecessors.iter().any(|later| other.precedes(later)))
         .map(|other| format!("#{}", other.index))
         .collect();
     let order_suffix = if direct_predecessors.is_empty() {

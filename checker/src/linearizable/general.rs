@@ -13,6 +13,7 @@
 //!
 //! The search uses an explicit stack instead of recursion.
 
+use super::ties;
 use super::visited::{StateTable, VisitedSet};
 use crate::Cause;
 use crate::hash::HashMap;
@@ -104,6 +105,11 @@ struct Search<'c, M: Model> {
     pending_calls: Vec<u32>,
     /// For each pending call, the closest earlier pending call with an equal operation, or `NONE`.
     prev_equal_pending: Vec<u32>,
+    /// For each position in `calls`, the position of a call that precedes it only by its process, or `NONE`. Empty if no
+    /// call has such a predecessor.
+    tied_predecessors: Vec<u32>,
+    /// Whether the call at each position is linearized. Empty if `tied_predecessors` is.
+    is_linearized: Vec<bool>,
     /// A bit set of the pending calls that are linearized.
     linearized_pending_bits: Vec<u32>,
     /// A circular doubly linked list of the completed calls that are not yet linearized. The sentinel has index
@@ -134,13 +140,23 @@ struct Search<'c, M: Model> {
 impl<'c, M: Model> Search<'c, M> {
     fn new(initial: &M, calls: &'c Calls<M>, completed_calls: Vec<u32>, pending_calls: Vec<u32>) -> Search<'c, M> {
         let sentinel = to_u32(completed_calls.len());
-        let mut last_by_op: HashMap<&M::Op, u32> = HashMap::default();
+        let ties = ties::among(calls);
+        let mut tied_predecessors = vec![NONE; if ties.is_empty() { 0 } else { calls.len() }];
+        for [predecessor, position] in ties {
+            tied_predecessors[position as usize] = predecessor;
+        }
+
+        // Equal calls are only interchangeable if they wait for the same predecessor.
+        let mut last_by_op: HashMap<(&M::Op, Option<u32>), u32> = HashMap::default();
+        let identity = |position: usize| (&calls[position].op, tied_predecessors.get(position).copied());
         let prev_equal_pending = (0..to_u32(pending_calls.len()))
-            .map(|p| last_by_op.insert(&calls[pending_calls[p as usize] as usize].op, p).unwrap_or(NONE))
+            .map(|p| last_by_op.insert(identity(pending_calls[p as usize] as usize), p).unwrap_or(NONE))
             .collect();
         Search {
             calls,
             prev_equal_pending,
+            is_linearized: vec![false; tied_predecessors.len()],
+            tied_predecessors,
             linearized_pending_bits: vec![0; pending_calls.len().div_ceil(32)],
             next: (1..=sentinel).chain([0]).collect(),
             prev: [sentinel].into_iter().chain(0..sentinel).collect(),
@@ -164,14 +180,35 @@ impl<'c, M: Model> Search<'c, M> {
         to_u32(self.completed_calls.len())
     }
 
-    fn call_at(&self, index: u32) -> &'c Call<M::Op, M::Ret> {
+    fn position_of(&self, index: u32) -> usize {
         let index = index as usize;
         let position = if index < self.completed_calls.len() {
             self.completed_calls[index]
         } else {
             self.pending_calls[index - self.completed_calls.len() - 1]
         };
-        &self.calls[position as usize]
+        position as usize
+    }
+
+    fn call_at(&self, index: u32) -> &'c Call<M::Op, M::Ret> {
+        &self.calls[self.position_of(index)]
+    }
+
+    /// Returns the state after a call, if the call is legal and waits for no earlier call of its process.
+    fn step(&self, index: u32, ret: Option<&M::Ret>) -> Option<M> {
+        let position = self.position_of(index);
+        let predecessor = self.tied_predecessors.get(position).filter(|predecessor| **predecessor != NONE);
+        if predecessor.is_some_and(|predecessor| !self.is_linearized[*predecessor as usize]) {
+            return None;
+        }
+        self.states.get(self.state_id).step(&self.calls[position].op, ret)
+    }
+
+    fn set_linearized(&mut self, index: u32, is_linearized: bool) {
+        if !self.is_linearized.is_empty() {
+            let position = self.position_of(index);
+            self.is_linearized[position] = is_linearized;
+        }
     }
 
     fn run(&mut self, budget: &Budget, effort_limit: u64) -> SearchResult<M> {
@@ -229,7 +266,7 @@ impl<'c, M: Model> Search<'c, M> {
             self.effort_spent += 1;
             let next = self.next[index as usize];
             let ret = call.ret_value.as_ref();
-            if M::is_read(&call.op, ret) && self.states.get(self.state_id).step(&call.op, ret).is_some() {
+            if M::is_read(&call.op, ret) && self.step(index, ret).is_some() {
                 self.linearize(index, self.state_id, true);
             } else {
                 self.earliest_return_time = self.earliest_return_time.min(call.ret);
@@ -249,7 +286,7 @@ impl<'c, M: Model> Search<'c, M> {
                 let ret = call.ret_value.as_ref();
                 self.effort_spent += 1;
                 if !M::is_read(&call.op, ret)
-                    && let Some(state) = self.states.get(self.state_id).step(&call.op, ret)
+                    && let Some(state) = self.step(index, ret)
                 {
                     let state = self.intern_state(state);
                     self.linearize(index, state, false);
@@ -271,7 +308,7 @@ impl<'c, M: Model> Search<'c, M> {
             {
                 continue;
             }
-            let Some(state) = self.states.get(self.state_id).step(&call.op, None) else { continue };
+            let Some(state) = self.step(sentinel + 1 + pending_index, None) else { continue };
             let state = self.intern_state(state);
             if state != self.state_id {
                 self.linearize(sentinel + 1 + pending_index, state, false);
@@ -299,6 +336,7 @@ impl<'c, M: Model> Search<'c, M> {
             is_forced_read,
         });
         self.state_id = state;
+        self.set_linearized(index, true);
         if index > self.sentinel() {
             self.toggle_pending(index);
             return;
@@ -320,6 +358,7 @@ impl<'c, M: Model> Search<'c, M> {
         loop {
             let Frame { index, state_id: state, high_water_mark, is_forced_read } = self.stack.pop()?;
             (self.state_id, self.high_water_mark) = (state, high_water_mark);
+            self.set_linearized(index, false);
             if index > self.sentinel() {
                 self.toggle_pending(index);
             } else {

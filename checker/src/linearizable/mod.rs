@@ -39,6 +39,8 @@ mod segment_tree;
 #[cfg(feature = "porcupine")]
 mod specified_link;
 mod split;
+mod tied_clusters;
+mod ties;
 mod uniform_counter;
 mod unique_queue;
 mod unique_stack;
@@ -167,7 +169,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
             return self.check_decoded_calls(object_history, budget);
         };
         let is_nonvacuous = object_steps.is_nonvacuous;
-        match near_linear::decide(&object_steps.steps, object_steps.value_count) {
+        match near_linear::decide(&object_steps.steps, &object_steps.ties, object_steps.value_count) {
             ZoneResult::NotUnique => self.check_decoded_calls(object_history, budget),
             ZoneResult::Linearizable => Ok(ObjectResult { verdict: Verdict::VALID, is_nonvacuous }),
             ZoneResult::NotLinearizable(anomaly, steps) => {
@@ -250,13 +252,13 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         let decision =
             if self.engine == Engine::General { None } else { decide_without_search(&self.specification, &calls) };
         let verdict = match decision {
-            Some(Decision::Linearizable) => Verdict::VALID,
+            Some(Decision::Linearizable) if !has_ties(object_history, &calls) => Verdict::VALID,
             Some(Decision::Not { why, calls: positions }) => {
                 let suspect_calls = call::select(&calls, positions);
                 drop(calls);
                 self.explain_suspects(object_history, &suspect_calls, why, budget)?
             }
-            None => {
+            Some(Decision::Linearizable) | None => {
                 let initial = self.specification.initial();
                 let is_skippable = self.specification.needless(&calls);
                 self.search_or_refute(object_history, &calls, budget, &|search_budget| match general::search(
@@ -300,6 +302,11 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     fn is_nonvacuous(&self, calls: &Calls<S::Model>) -> bool {
         calls.iter().any(|call| self.specification.tests(&call.op, call.ret_value.as_ref()))
     }
+}
+
+/// Returns whether a client's own order says more than the intervals of `calls`, which are all that most engines know.
+fn has_ties<Op, Ret>(object_history: &ObjectHistory<'_>, calls: &[Call<Op, Ret>]) -> bool {
+    object_history.may_have_ties() && !ties::among(calls).is_empty()
 }
 
 /// Returns the decision of a near-linear engine, or `None` if no such engine applies to this object and these calls.

@@ -14,6 +14,8 @@
 
 use std::collections::BTreeSet;
 
+use super::tied_clusters::{self, Block, Place};
+use super::ties::Tie;
 use crate::history::to_u32;
 
 /// The return time of a call that never returned.
@@ -88,7 +90,7 @@ pub(crate) fn memory_bytes(call_count: usize) -> usize {
 }
 
 /// Decides whether `steps` are linearizable. `value_count` is one more than the highest value ID.
-pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
+pub(crate) fn decide(steps: &[Step], ties: &[Tie], value_count: usize) -> ZoneResult {
     let Some(mut clusters) = init_clusters(steps, value_count) else { return ZoneResult::NotUnique };
     let effective_cas = find_effective_pending_cas(steps, &clusters);
     let mut has_cas = false;
@@ -136,10 +138,42 @@ pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
             }
         }
     }
+
+    let unjoined_clusters = (!ties.is_empty()).then(|| clusters.clone());
     if has_cas && let Err(violation) = join_chains(steps, &mut clusters) {
         return violation;
     }
-    find_conflict(&clusters)
+    match (find_conflict(&clusters), unjoined_clusters) {
+        (ZoneResult::Linearizable, Some(unjoined_clusters)) => check_ties(steps, ties, &unjoined_clusters, &clusters),
+        (result, _) => result,
+    }
+}
+
+/// Checks the order of each client's calls. `chains` is the result of joining `clusters`.
+fn check_ties(steps: &[Step], ties: &[Tie], clusters: &[Cluster], chains: &[Cluster]) -> ZoneResult {
+    let mut blocks = vec![None; chains.len()];
+    let mut writer_places = vec![None; clusters.len()];
+    for (root, chain) in
+        chains.iter().enumerate().filter(|(root, chain)| *root == INITIAL as usize || chain.writer != NONE)
+    {
+        blocks[root] = Some(Block {
+            first_return: (chain.min_return, chain.min_return_step),
+            last_invocation: (chain.max_invocation, chain.max_invocation_step),
+        });
+        let next_value = |value: &usize| Some(steps.get(clusters[*value].successor as usize)?.written_id as usize);
+        for (rank, value) in (0..).step_by(2).zip(std::iter::successors(Some(root), next_value)) {
+            writer_places[value] = Some(Place { block: root, rank });
+        }
+    }
+
+    let place_of = |position: u32| match steps[position as usize] {
+        Step { observed_id: NONE, written_id: NONE, .. } => None,
+        Step { observed_id, written_id: NONE, .. } => {
+            writer_places[observed_id as usize].map(|place| Place { rank: place.rank + 1, ..place })
+        }
+        Step { written_id, .. } => writer_places[written_id as usize],
+    };
+    tied_clusters::find_conflict(&blocks, ties, place_of).map_or(ZoneResult::Linearizable, conflict)
 }
 
 fn with_writer(cluster: &Cluster, calls: [u32; 2]) -> Vec<u32> {

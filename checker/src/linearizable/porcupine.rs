@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 use porcupine_rs as porcupine;
 
 use super::split::ObjectHistory;
-use super::{Disagreement, Linearizable, ObjectResult, call, evidence, specified_link};
+use super::{Disagreement, Linearizable, ObjectResult, call, evidence, has_ties, specified_link};
 use crate::limits::{Budget, Limits};
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
 use crate::specification::shortener::Shortener;
@@ -222,7 +222,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         }
     }
 
-    /// Checks one object with porcupine-rs.
+    /// Checks one object with porcupine-rs. That library only knows intervals, so it cannot prove a history with ties.
     pub(super) fn check_with_porcupine(
         &self,
         object_history: &ObjectHistory<'_>,
@@ -239,7 +239,11 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
                 Verdict::Invalid(vec![explanation.unwrap_or_else(|| unminimized_evidence(&calls))])
             }
         };
-        Ok(ObjectResult { verdict: self.search_or_refute(object_history, &calls, budget, &search)?, is_nonvacuous })
+        let verdict = self.search_or_refute(object_history, &calls, budget, &search)?;
+        if verdict == Verdict::VALID && has_ties(object_history, &calls) {
+            return self.check_with_best_engine(object_history, budget);
+        }
+        Ok(ObjectResult { verdict, is_nonvacuous })
     }
 }
 

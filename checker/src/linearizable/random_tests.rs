@@ -8,6 +8,7 @@ use super::linear_pass::{self, Violation};
 use super::near_linear::{self, NO_RETURN, NONE, Step, ZoneResult};
 #[cfg(feature = "porcupine")]
 use super::porcupine;
+use super::ties;
 use crate::Value;
 use crate::history::random::{self, SplitMix};
 use crate::limits::{Budget, Limits};
@@ -68,7 +69,9 @@ fn has_legal_order(state: &Register, calls: &[RegisterCall], linearized_mask: u3
     let Some(earliest_return_time) = (0..calls.len()).filter(is_required).map(|i| calls[i].ret).min() else {
         return true;
     };
-    (0..calls.len()).filter(|&i| is_remaining(i) && calls[i].call <= earliest_return_time).any(|i| {
+    let waits_for_own_call = |i: usize| (0..i).any(|j| is_required(&j) && calls[j].process == calls[i].process);
+    let is_next = |i: &usize| is_remaining(*i) && calls[*i].call <= earliest_return_time && !waits_for_own_call(*i);
+    (0..calls.len()).filter(is_next).any(|i| {
         let next_state = state.step(&calls[i].op, calls[i].ret_value.as_ref());
         next_state.is_some_and(|next_state| has_legal_order(&next_state, calls, linearized_mask | 1 << i))
     })
@@ -83,7 +86,7 @@ fn check_with_zones(spec: &RegisterSpec, calls: &[RegisterCall]) -> Option<bool>
         Some(Step { invoked_at: time(call.call), returned_at: time(call.ret), observed_id, written_id })
     };
     let steps: Vec<Step> = calls.iter().map(to_step).collect::<Option<_>>()?;
-    match near_linear::decide(&steps, 10) {
+    match near_linear::decide(&steps, &ties::among(calls), 10) {
         ZoneResult::Linearizable => Some(true),
         ZoneResult::NotLinearizable(..) => Some(false),
         ZoneResult::NotUnique => None,
@@ -149,4 +152,39 @@ fn all_engines_agree_with_brute_force() {
         "{history_count} histories: {valid_count} legal, {invalid_count} illegal; near-linear decided {near_linear_counts:?} (illegal, legal)"
     );
     assert!(history_count < 1000 || near_linear_counts.iter().all(|&decided| decided > history_count / 20));
+}
+
+#[test]
+fn the_engines_keep_the_order_of_a_client_whose_calls_have_equal_times() {
+    let spec = RegisterSpec::new(Value::Int(0));
+    let initial = Register(Value::Int(0));
+    let budget = Budget::start(Limits { time: Duration::MAX, ..Limits::default() });
+    let mut counts = [0; 2];
+    for seed in 0..20 * random::history_count() {
+        // A coarse clock merges the times, and a call joins a client if it starts no earlier than that client's last end.
+        let (mut calls, _) = random_calls(seed);
+        let mut rng = SplitMix(!seed);
+        let mut last_ends = [0; 3];
+        for call in &mut calls {
+            call.call = 1 + call.call / 6;
+            call.ret = if call.is_pending() { PENDING } else { 1 + call.ret / 6 };
+            let client = rng.index(last_ends.len());
+            if last_ends[client] <= call.call {
+                call.process = 100 + client as u64;
+                last_ends[client] = if call.is_pending() { call.call } else { call.ret };
+            }
+        }
+
+        let is_valid = has_legal_order(&initial, &calls, 0);
+        let result = general::search(&initial, &calls, &spec.needless(&calls), &budget);
+        assert_eq!(matches!(result, SearchResult::Linearizable), is_valid, "general engine, seed {seed}: {calls:#?}");
+        let Some(zone_result) = check_with_zones(&spec, &calls) else { continue };
+        assert_eq!(zone_result, is_valid, "near-linear engine, seed {seed}: {calls:#?}");
+
+        for call in &mut calls {
+            call.process = call.index;
+        }
+        counts[usize::from(is_valid)] += u64::from(is_valid || has_legal_order(&initial, &calls, 0));
+    }
+    assert!(counts.iter().all(|count| *count >= random::history_count() / 20), "refuted by ties, valid: {counts:?}");
 }

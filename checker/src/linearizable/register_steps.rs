@@ -3,14 +3,16 @@
 use super::near_linear::{INITIAL, NO_RETURN, NONE, Step};
 use super::pair::Pair;
 use super::split::ObjectHistory;
+use super::ties::{self, Tie};
 use super::value_ids::{UNDECODED, ValueIds};
 use crate::Value;
 use crate::hash::HashMap;
-use crate::models::{Model, Specification, Undecodable};
+use crate::models::{Model, PENDING, Specification, Undecodable};
 
 /// One object's operations, converted to register steps.
 pub(crate) struct RegisterSteps {
     pub(crate) steps: Vec<Step>,
+    pub(crate) ties: Vec<Tie>,
     /// One more than the highest value ID.
     pub(crate) value_count: usize,
     /// Whether any response could have revealed a violation.
@@ -101,7 +103,13 @@ pub(crate) fn register_steps<S: Specification>(
         let step = step_from_pair(pair, local_ids.id_for_value(access.from), local_ids.id_for_value(access.to));
         steps.push(if ret.is_some() { step } else { Step { returned_at: NO_RETURN, ..step } });
     }
-    Ok(Some(RegisterSteps { steps, value_count: local_ids.id_count as usize, is_nonvacuous }))
+
+    let to_interval = |step: &Step| {
+        let ret = if step.returned_at == NO_RETURN { PENDING } else { step.returned_at.into() };
+        (object_history.process_at(step.invoked_at - 1), step.invoked_at.into(), ret)
+    };
+    let ties = if object_history.may_have_ties() { ties::find(steps.iter().map(to_interval)) } else { Vec::new() };
+    Ok(Some(RegisterSteps { steps, ties, value_count: local_ids.id_count as usize, is_nonvacuous }))
 }
 
 fn step_from_pair(pair: Pair, observed_id: u32, written_id: u32) -> Step {

@@ -4,7 +4,7 @@
 use super::objects::ObjectIds;
 use super::pair::{Pair, PairedHistory, PairingRules, collect_pairs};
 use super::value_ids::ValueIds;
-use crate::history::to_u32;
+use crate::history::{NO_POSITION, Span, to_u32};
 use crate::limits::Budget;
 use crate::{History, Operation, Value, Verdict};
 
@@ -32,6 +32,16 @@ impl<'s> ObjectHistory<'s> {
     pub(crate) fn find_operations(&self, indices: &[u64]) -> Vec<Operation<'s>> {
         let find = |index| self.pairs.binary_search_by_key(index, |pair| self.operation(*pair).index()).ok();
         indices.iter().filter_map(find).map(|position| self.operation(self.pairs[position])).collect()
+    }
+
+    /// Returns whether the order of some operations may depend on their process. See [`ties`](super::ties).
+    pub(crate) fn may_have_ties(&self) -> bool {
+        self.history.has_ties()
+    }
+
+    /// Returns the process that invokes an operation at `position`.
+    pub(crate) fn process_at(&self, position: u32) -> u64 {
+        Operation::new(self.history, Span { invoked_at: position, completed_at: NO_POSITION }).process()
     }
 
     /// Returns the full operation for `pair`.

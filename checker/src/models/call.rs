@@ -27,4 +27,9 @@ impl<Op, Ret> Call<Op, Ret> {
     pub fn is_pending(&self) -> bool {
         self.ret == PENDING
     }
+
+    /// Returns whether this call returned before `other` was invoked, judging by their times or by their process.
+    pub(crate) fn precedes(&self, other: &Call<Op, Ret>) -> bool {
+        self.ret < other.call || !self.is_pending() && self.process == other.process && self.call < other.call
+    }
 }

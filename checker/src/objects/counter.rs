@@ -45,8 +45,9 @@ struct CounterUpdate<'h> {
     amount: i128,
 }
 
-/// The number of updates that a read may have observed, and the number that it must have observed.
-type UpdateCounts = (usize, usize);
+/// The number of updates that a read may have observed, the number that it must have observed, and the position of the
+/// read if its own client's order changes either.
+type UpdateCounts = (usize, usize, Option<usize>);
 /// The values that a final read may return, or `None` if there are too many to enumerate.
 type PossibleSums = Option<BTreeSet<i128>>;
 
@@ -73,6 +74,32 @@ impl PrefixSums {
     }
 }
 
+/// The updates of each client, in their order.
+struct OwnUpdates<'u, 'h>(BTreeMap<u64, Vec<&'u CounterUpdate<'h>>>);
+
+impl<'u, 'h> OwnUpdates<'u, 'h> {
+    fn new(adds: &'u [CounterUpdate<'h>]) -> OwnUpdates<'u, 'h> {
+        let mut by_process: BTreeMap<u64, Vec<_>> = BTreeMap::new();
+        for add in adds {
+            by_process.entry(add.operation.process()).or_default().push(add);
+        }
+        OwnUpdates(by_process)
+    }
+
+    /// Returns the amounts that overlap `read` only because the clock is coarse. The read must include those with `true`,
+    /// and cannot include the others.
+    fn tied_with(&self, read: &Operation<'h>) -> impl Iterator<Item = (i128, bool)> {
+        let own = self.0.get(&read.process()).map_or(&[][..], Vec::as_slice);
+        let (earlier, later) = own.split_at(own.partition_point(|add| add.operation.invoked_at() < read.invoked_at()));
+        let earlier = earlier.iter().rev().take_while(|add| add.operation.completed_at() > Some(read.invoked_at()));
+        let later = later.iter().take_while(|add| Some(add.operation.invoked_at()) < read.completed_at());
+
+        let earlier = earlier.filter(|add| add.operation.is_ok()).map(|add| (add.amount, true));
+        earlier
+            .chain(later.filter(|add| add.operation.invoked_at() != read.invoked_at()).map(|add| (add.amount, false)))
+    }
+}
+
 impl Counter {
     /// Returns a finding for each invalid read. Also returns the index of the first read that is within its bounds but
     /// could not be checked exactly.
@@ -89,6 +116,7 @@ impl Counter {
         let acked_updates = PrefixSums::new(
             acked_updates.filter_map(|add| Some((add.operation.completed_at()?, add.amount))).collect(),
         );
+        let own_updates = OwnUpdates::new(adds);
         // Reads that follow the same updates have the same possible sums, so cache the last set.
         let mut sums_cache: Option<(UpdateCounts, PossibleSums)> = None;
         for (read, read_value) in reads {
@@ -100,8 +128,16 @@ impl Counter {
             let (acked_count, acked_positive, acked_negative) = acked_updates.totals_before(read.invoked_at());
             let initial = i128::from(self.initial);
             let own_amount = i128::from(update_amount(read).unwrap_or(0));
-            let lower_bound = initial + acked_positive + invoked_negative + own_amount.max(0);
-            let upper_bound = initial + acked_negative + invoked_positive + own_amount.min(0);
+            let mut lower_bound = initial + acked_positive + invoked_negative + own_amount.max(0);
+            let mut upper_bound = initial + acked_negative + invoked_positive + own_amount.min(0);
+            let mut update_counts = (invoked_count, acked_count, None);
+            for (amount, is_included) in own_updates.tied_with(read) {
+                let change = if is_included { amount } else { -amount };
+                lower_bound += change.max(0);
+                upper_bound += change.min(0);
+                update_counts.2 = Some(read.invoked_at());
+            }
+
             let read_value = i128::from(*read_value);
             let is_final_read = self.settled_from.is_some_and(|start_index| read.index() >= start_index);
             let lower_bound = if self.may_lag && !is_final_read { i128::MIN } else { lower_bound };
@@ -117,10 +153,8 @@ impl Counter {
                 ));
             } else if is_final_read {
                 let sums = match &mut sums_cache {
-                    Some((counts, sums)) if *counts == (invoked_count, acked_count) => sums,
-                    sums_cache => {
-                        &mut sums_cache.insert(((invoked_count, acked_count), self.possible_sums(adds, read))).1
-                    }
+                    Some((counts, sums)) if *counts == update_counts => sums,
+                    sums_cache => &mut sums_cache.insert((update_counts, self.possible_sums(adds, read))).1,
                 };
                 match sums {
                     None => undecided_read = undecided_read.or(Some(read.index())),
@@ -150,7 +184,7 @@ impl Counter {
         for add in adds.iter().take_while(|add| Some(add.operation.invoked_at()) < read.completed_at()) {
             if add.operation.precedes(read) {
                 certain_sum += add.amount;
-            } else {
+            } else if !read.precedes(&add.operation) {
                 *uncertain_counts.entry(add.amount).or_default() += 1;
             }
         }
@@ -185,6 +219,7 @@ impl Counter {
         // The evidence lists only the updates that contribute to the violated bound.
         let affects_bound = |add: &&CounterUpdate<'_>| {
             Some(add.operation.invoked_at()) < read.completed_at()
+                && !read.precedes(&add.operation)
                 && (add.operation.precedes(read)
                     || add.operation.invoked_at() == read.invoked_at()
                     || anomaly_name == "inexact-final-read"

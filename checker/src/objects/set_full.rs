@@ -190,9 +190,10 @@ impl SetFull {
 
         let last_absent_rank = stats.last_absent_rank(reads.len());
         summary.last_absent = last_absent_rank.and_then(|rank| index_at(reads[rank].invoked_at));
-        let missing_read_position = last_absent_rank
-            .map(|rank| reads[rank].invoked_at)
-            .filter(|position| *position > stats.first_confirmation.completed_at);
+        let confirmation = Operation::new(history, stats.first_confirmation);
+        let missing_read = last_absent_rank.map(|rank| Operation::new(history, reads[rank]));
+        let missing_read_position =
+            missing_read.filter(|read| confirmation.precedes(read)).map(|read| read.span().invoked_at);
         if missing_read_position
             .and_then(index_at)
             .is_some_and(|read_index| self.settled_from.is_some_and(|start_index| read_index >= start_index))

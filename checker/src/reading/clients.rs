@@ -3,6 +3,7 @@
 use super::fields::Fields;
 use super::settings::word_of;
 use super::table::RowKind;
+use crate::Value;
 use crate::excerpt::quote_name;
 use crate::hash::{HashMap, HashSet};
 use crate::records::{Code, Field};
@@ -32,14 +33,18 @@ impl<'r> Clients<'r> {
         let mut clients = Clients { field: Some(field), ..Clients::default() };
         let has_invocations = kinds.contains(&RowKind::Invocation);
         let is_info = |row| fields.get(Role::Type).is_some_and(|field| field.text(row) == Some("info"));
-        let invokes = |row, kind| if has_invocations { kind == RowKind::Invocation } else { !is_info(row) };
+        let is_client = |row, kind| match &*field.value(row) {
+            Value::Int(0..) | Value::Number(_) => true,
+            _ if has_invocations => kind == RowKind::Invocation,
+            _ => !is_info(row),
+        };
 
         let mut numbers = HashSet::default();
         let mut active_names = HashSet::default();
         for (row, kind) in kinds.iter().enumerate() {
             match field.code(row).as_decimal() {
                 Some((number, 0)) => drop(numbers.insert(number)),
-                _ if invokes(row, *kind) => drop(active_names.insert(field.code(row))),
+                _ if is_client(row, *kind) => drop(active_names.insert(field.code(row))),
                 _ => {}
             }
         }
