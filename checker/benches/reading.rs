@@ -95,10 +95,11 @@ fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
     let history = imported.expect("the history was just written").history;
     let (_, append_ms) = timed(|| history.events().collect::<History>());
 
-    let (judgement, check_ms) = timed(|| judge::judge(model, None, &history, Options::default()));
-    assert_eq!(judgement.expect("a known model").verdict, Verdict::VALID);
+    let init = (model == "register").then_some("0");
+    let (judgement, check_ms) = timed(|| judge::judge(model, init, &history, Options::default()));
+    assert!(matches!(judgement.expect("a known model").verdict, Verdict::Valid { .. }), "{name} is not valid");
 
-    let interpretation = Interpretation::new(model, None, &history);
+    let interpretation = Interpretation::new(model, init, &history);
     let (_, evidence_ms) = timed(|| interpretation.facts(None).evidence().reads);
     println!(
         "{name:<42} {format:<6} read {read_ms:>6.0} ms, append {append_ms:>4.0} ms, check {check_ms:>4.0} ms, \

@@ -85,13 +85,13 @@ impl Checker for MutualExclusion {
 fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Vec<Acquisition>> {
     let operations_named = |op_name| operations.iter().filter(move |operation| operation.f() == op_name);
     let release_indexes: BTreeMap<_, _> =
-        operations_named("release").map(|operation| (&operation.invocation.value, operation.index())).collect();
+        operations_named("release").map(|operation| (operation.argument(), operation.index())).collect();
     let mut locks: BTreeMap<_, Vec<Acquisition>> = BTreeMap::new();
     for acquire in operations_named("acquire") {
-        if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion) {
-            let release_index = release_indexes.get(&acquire.invocation.value).copied();
+        if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion()) {
+            let release_index = release_indexes.get(acquire.argument()).copied();
             let acquisition = Acquisition { invoked_at: acquire.index(), granted_at: completion.index, release_index };
-            locks.entry(&acquire.invocation.key).or_default().push(acquisition);
+            locks.entry(acquire.key()).or_default().push(acquisition);
         }
     }
     for acquisitions in locks.values_mut() {

@@ -119,6 +119,6 @@ impl Checker for DeliveryChecker {
 /// Returns whether `drain` succeeded on the same queue and started after `enqueue` completed.
 fn drain_covers_enqueue(drain: &Operation<'_>, enqueue: &Operation<'_>) -> bool {
     drain.is_ok()
-        && drain.invocation.key == enqueue.invocation.key
-        && enqueue.completed_at.is_some_and(|enqueue_end| enqueue_end < drain.invoked_at)
+        && drain.key() == enqueue.key()
+        && enqueue.completed_at().is_some_and(|enqueue_end| enqueue_end < drain.invoked_at())
 }

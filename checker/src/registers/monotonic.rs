@@ -34,7 +34,7 @@ fn stop_positions(history: &History, forgetful: &[&str], node: &str) -> Vec<usiz
         let text = event.value.as_text().unwrap_or_default();
         let mut names = text.split(|c: char| !c.is_alphanumeric() && c != '-');
         matches!(event.process, Actor::Other(_))
-            && forgetful.contains(&event.f.as_ref())
+            && forgetful.contains(&event.f)
             && event.node.as_deref().map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
     };
     history.events().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()

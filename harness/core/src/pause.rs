@@ -14,7 +14,7 @@ use crate::recording::action_record::is_success;
 
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
-    operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)
+    operation.completion().filter(|completion| is_success(*completion)).map(|completion| completion.time)
 }
 
 /// The periods in which a health check knows that a node is stopped or unreachable.
@@ -39,7 +39,7 @@ impl Outages {
     /// Returns whether a load balancer would have sent the request to another node.
     pub fn divert(&self, request: &Operation<'_>) -> bool {
         let is_down =
-            |periods: &[Range<Duration>]| periods.iter().any(|period| period.contains(&request.invocation.time));
+            |periods: &[Range<Duration>]| periods.iter().any(|period| period.contains(&request.invocation().time));
         self.0.iter().any(|(node, periods)| node == request.node() && is_down(periods))
             && !self.0.iter().all(|(_, periods)| is_down(periods))
     }
@@ -57,7 +57,7 @@ pub(crate) fn longest_pause(operations: &[Operation<'_>], period: &Range<Duratio
     let pause_of = |is_read: bool| {
         let is_refused = |request: &Operation<'_>| !is_read && request.is_ok() && !is_acknowledged(request);
         let requests = operations.iter().filter(|request| (request.f() == "read") == is_read && !is_refused(request));
-        longest_wait(requests.map(|request| (request.invocation.time, served_at(request))), period)
+        longest_wait(requests.map(|request| (request.invocation().time, served_at(request))), period)
     };
     pause_of(true).max(pause_of(false))
 }

@@ -129,9 +129,9 @@ fn longest_gap(case: &Case, host: &String) -> Option<Duration> {
 fn median_latency(case: &Case) -> Option<Duration> {
     let history = simulate::run(case).ok()?.history;
     let mut writes = history.operations().ok()?;
-    writes.retain(|write| write.invocation.time >= case.main_phase().start + WARM_UP);
+    writes.retain(|write| write.invocation().time >= case.main_phase().start + WARM_UP);
     let mut latencies: Vec<Duration> =
-        writes.iter().filter_map(|write| served_at(write)?.checked_sub(write.invocation.time)).collect();
+        writes.iter().filter_map(|write| served_at(write)?.checked_sub(write.invocation().time)).collect();
     latencies.sort_unstable();
     percentile(&latencies, 50)
 }

@@ -1,16 +1,15 @@
 //! `netsplit check`: checks a history that was recorded by netsplit or by another tool.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValuesParser;
 use netsplit_checker::formats::{Format, Imported};
-use netsplit_checker::history::compact::HistorySize;
+use netsplit_checker::history::HistorySize;
 use netsplit_checker::history::lint;
 use netsplit_checker::judge::{self, Interpretation, JudgeError, Judgement, inference};
 use netsplit_checker::linearizable::{Engine, Options, UnknownModel, is_disagreement};
 use netsplit_checker::txn::Model;
-use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
+use netsplit_checker::{Cause, Checker, History, Verdict};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_core::judge::{overall_verdict, worst_exit_code};
@@ -25,7 +24,7 @@ use super::history_source::file_error;
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
 use super::summary::warn_of_omissions;
-use super::{CliError, Result, consistency_model, fast_path, history_source, limits, netsplit_run};
+use super::{CliError, Result, consistency_model, history_source, limits, netsplit_run};
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
@@ -185,11 +184,6 @@ fn check_history(
         judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
         request.warn_if_unused_by(model, notes);
         notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
-        if guarantee.is_none()
-            && let Some((judgement, size)) = fast_path::try_check(request, model, notes)
-        {
-            return Ok(report_verdict(path, model, &judgement, Untested::default(), size));
-        }
     }
 
     let imported_history = read_history(request, data_type, notes)?;
@@ -278,7 +272,7 @@ fn check_and_report(
     notes: &mut Notes,
 ) -> Result<u8> {
     let (judgement, untested) = check_imported(request, imported_history, model, notes)?;
-    Ok(report_verdict(request.path, model, &judgement, untested, history_size(&imported_history.history)))
+    Ok(report_verdict(request.path, model, &judgement, untested, imported_history.history.size()))
 }
 
 /// Prints the verdict and returns the exit code.
@@ -475,19 +469,6 @@ fn print_verdict(model: &str, judgement: &Judgement, size_text: &str) {
     if !strongest_levels.is_empty() {
         print_info(&format!("strongest level that still holds: {}", strongest_levels.join(", ")));
     }
-}
-
-/// Counts the operations, processes and keys in a history.
-pub(super) fn history_size(history: &History) -> HistorySize {
-    let (mut operations, mut processes, mut keys) = (0_u64, BTreeSet::new(), BTreeSet::new());
-    for event in &history.events {
-        if let Actor::Process(process) = event.process {
-            operations += u64::from(event.kind == Kind::Invoke);
-            processes.insert(process);
-            keys.insert(&event.key);
-        }
-    }
-    HistorySize { operations, processes: processes.len(), keys: keys.len() }
 }
 
 fn format_size(size: HistorySize) -> String {

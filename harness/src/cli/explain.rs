@@ -147,7 +147,7 @@ fn read_saved_run(dir: &Path) -> Result<(Recording, Results)> {
     let history_file = untrusted::open(&history_path).map_err(|error| CliError::in_file(&history_path, error))?;
     let imported = formats::read(BufReader::new(history_file), Some(Format::Jsonl))
         .map_err(|error| CliError::in_file(&history_path, error))?;
-    let times = imported.history.events.iter().map(|event| event.time);
+    let times = imported.history.events().map(|event| event.time);
     if times.chain([results.simulated]).any(|time| time > MAX_RUN_DURATION) {
         return Err(CliError::in_file(&history_path, "the recorded times exceed the maximum length of a run"));
     }

@@ -17,7 +17,6 @@ mod dependency;
 mod doctor;
 mod evidence;
 mod explain;
-mod fast_path;
 mod grade;
 mod help;
 mod history_source;

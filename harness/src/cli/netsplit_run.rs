@@ -16,7 +16,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 use netsplit_report::assessment_text;
 
-use super::check::{CheckRequest, Notes, history_size, report_verdict};
+use super::check::{CheckRequest, Notes, report_verdict};
 use super::summary::print_rows;
 use super::{CliError, Result, print_info};
 
@@ -73,5 +73,5 @@ pub(super) fn report(
     }
 
     let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
-    Ok(report_verdict(path, checker, &judgement, untested, history_size(history)))
+    Ok(report_verdict(path, checker, &judgement, untested, history.size()))
 }

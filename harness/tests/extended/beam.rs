@@ -170,7 +170,7 @@ impl Scenario {
 fn format_outcome(operation: &Operation<'_>) -> String {
     let Outcome::Ok(value) = operation.outcome() else { return "error".into() };
     let digits: String = value.to_string().chars().filter(char::is_ascii_digit).collect();
-    match &*operation.invocation.f {
+    match operation.f() {
         "read" if digits.is_empty() => "-".into(),
         "read" => digits,
         _ => "ok".into(),

@@ -40,11 +40,11 @@ fn to_strings(names: &[&str]) -> Vec<String> {
 fn success_percent(recording: &Recording, node: &str, from_ms: u64, to_ms: u64) -> usize {
     let window = Duration::from_millis(from_ms)..Duration::from_millis(to_ms);
     let (mut invoked_count, mut ok_count, mut pending_processes) = (0, 0, Vec::new());
-    for event in recording.history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+    for event in recording.history.events().filter(|event| matches!(event.process, Actor::Process(_))) {
         if event.kind == Kind::Invoke && window.contains(&event.time) && event.node.as_deref() == Some(node) {
             invoked_count += 1;
-            pending_processes.push(&event.process);
-        } else if let Some(index) = pending_processes.iter().position(|process| *process == &event.process) {
+            pending_processes.push(event.process);
+        } else if let Some(index) = pending_processes.iter().position(|process| *process == event.process) {
             pending_processes.swap_remove(index);
             ok_count += usize::from(event.kind == Kind::Ok);
         }
@@ -244,7 +244,7 @@ fn mid_sync_fault_interrupts_a_sync_or_starts_halfway_and_ends_on_schedule() {
     let effect = &results.effects[0];
     assert_eq!(effect.hits["syncs interrupted"], 1);
     assert!((2001..3500).contains(&effect.window_ms.0) && effect.window_ms.1 == 5000, "{effect:?}");
-    let nemesis_events = recording.history.events.iter().filter(|event| matches!(event.process, Actor::Other(_)));
+    let nemesis_events = recording.history.events().filter(|event| matches!(event.process, Actor::Other(_)));
     let event_times_ms: Vec<u128> = nemesis_events.map(|event| event.time.as_millis()).collect();
     assert_eq!(event_times_ms, [u128::from(effect.window_ms.0), 5000]);
     let nemesis_log_lines: Vec<&str> = recording.log.lines().filter(|line| line.contains("nemesis: ")).collect();

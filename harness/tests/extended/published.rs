@@ -133,10 +133,12 @@ impl WriteStats {
         });
         let surviving_urls = last_read.expect("a node responds after the heal");
         let acknowledged = operations.iter().filter(|operation| operation.f() == "add").filter_map(|operation| {
-            let (Outcome::Ok(url), Some(completion)) = (operation.outcome(), operation.completion) else { return None };
+            let (Outcome::Ok(url), Some(completion)) = (operation.outcome(), operation.completion()) else {
+                return None;
+            };
             let acknowledged = AcknowledgedWrite {
-                node: operation.invocation.node.as_ref()?.to_string(),
-                start_ms: operation.invocation.time.as_millis(),
+                node: operation.invocation().node.as_ref()?.to_string(),
+                start_ms: operation.invocation().time.as_millis(),
                 end_ms: completion.time.as_millis(),
                 survived: surviving_urls.contains(url),
             };

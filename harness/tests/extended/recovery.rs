@@ -38,8 +38,8 @@ fn dead_connections_during_late_final_reads_are_not_a_recovery_failure() {
     }
     case.plan.recovery_ms = 1;
     let recording = simulate::run(&case).expect("embedded Redis needs no setup");
-    let is_broken_connection = |event: &&Event| event.error.as_ref().is_some_and(|error| error.contains("broke"));
-    assert!(recording.history.events.iter().any(|event| is_broken_connection(&event)), "no connection was dead");
+    let is_broken_connection = |event: Event<'_>| event.error.is_some_and(|error| error.contains("broke"));
+    assert!(recording.history.events().any(is_broken_connection), "no connection was dead");
     assert_eq!(recording.stuck, []);
 }
 
@@ -52,7 +52,7 @@ fn core_mode_leaves_a_minority_down_while_the_majority_keeps_responding() {
     let settle_end_time = Duration::from_millis(case.length_ms + case.quiet_ms);
     for node in &case.nodes {
         let late_successes =
-            recording.history.events.iter().filter(|event| event.time > settle_end_time && event.kind == Kind::Ok);
+            recording.history.events().filter(|event| event.time > settle_end_time && event.kind == Kind::Ok);
         let response_count = late_successes.filter(|event| event.node.as_deref() == Some(node)).count();
         assert_eq!(
             response_count == 0,

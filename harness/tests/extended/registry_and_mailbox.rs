@@ -65,23 +65,22 @@ fn delivery_stats(nemesis: &str) -> DeliveryStats {
 
     let mut mailboxes = BTreeMap::new();
     for read in operations.iter().filter(|operation| operation.f() == "read" && operation.is_ok()) {
-        let entries = read.completion.and_then(|event| event.value.as_list()).expect("a read returns a list");
+        let entries = read.completion().and_then(|event| event.value.as_list()).expect("a read returns a list");
         let messages = entries.iter().map(|entry| &entry.as_list().expect("an entry has a sender and a message")[1]);
         mailboxes.insert(read.node(), messages.collect::<Vec<_>>());
     }
 
     let mut stats = DeliveryStats::default();
     for (receiver, messages) in mailboxes {
-        let sends =
-            operations.iter().filter(|send| send.f() == "send" && send.invocation.key.as_text() == Some(receiver));
-        let sends: BTreeMap<_, _> = sends.map(|send| (&send.invocation.value, send)).collect();
+        let sends = operations.iter().filter(|send| send.f() == "send" && send.key().as_text() == Some(receiver));
+        let sends: BTreeMap<_, _> = sends.map(|send| (send.argument(), send)).collect();
         for (message, send) in &sends {
             let copy_count = messages.iter().filter(|other| *other == message).count();
             stats.lost += usize::from(copy_count == 0 && send.is_ok());
             stats.duplicated += usize::from(copy_count > 1);
         }
         for [first, second] in messages.array_windows().map(|pair| pair.map(|message| sends[message])) {
-            let is_earlier = second.is_ok() && second.completion.is_some_and(|end| end.index < first.index());
+            let is_earlier = second.is_ok() && second.completion().is_some_and(|end| end.index < first.index());
             stats.crossed += usize::from(first.node() != second.node() && is_earlier);
         }
     }

@@ -41,9 +41,8 @@ fn every_correct_system_serves_requests_on_a_slow_network() {
             let label = format!("{} at {latency}", case.system.name);
             assert_eq!(results.overall, Overall::Valid, "{label}: {:?}", results.vacuous);
             let mut operations = recording.history.operations().unwrap();
-            operations.retain(|operation| operation.invocation.time >= Duration::from_millis(case.start_ms));
-            let errors: Vec<_> =
-                operations.iter().filter_map(|operation| operation.completion?.error.as_ref()).collect();
+            operations.retain(|operation| operation.invocation().time >= Duration::from_millis(case.start_ms));
+            let errors: Vec<_> = operations.iter().filter_map(|operation| operation.completion()?.error).collect();
             assert!(errors.is_empty(), "{label}: {errors:?}");
         }
     }

@@ -41,7 +41,7 @@ fn reports_a_fix_that_passes_by_rejecting_requests() {
     let text = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None }.markdown();
     let fixed_trial =
         Trial::run(case.on_variant("quorum").expect("the variant exists")).expect("the run needs no external program");
-    let count_acknowledged = |history: &History| history.events.iter().filter(|event| event.kind == Kind::Ok).count();
+    let count_acknowledged = |history: &History| history.events().filter(|event| event.kind == Kind::Ok).count();
     assert!(
         count_acknowledged(&fixed_trial.recording.history) < count_acknowledged(&recording.history),
         "a minority is refused"

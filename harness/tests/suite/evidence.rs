@@ -124,7 +124,7 @@ fn a_set_must_be_read_after_its_last_element() {
 }
 
 #[test]
-fn the_fast_path_needs_the_same_evidence() {
+fn every_route_needs_the_same_evidence() {
     for (history, code, warns) in [
         ("write 1 -> 1; kill; read nil -> 1", 0, false),
         ("write 1 -> 1; pause; read nil -> 1; kill; read nil", 0, true),

@@ -82,10 +82,11 @@ impl Scenario {
 
     /// Runs the scenario and returns the results of the successful operations named `op_name`, in order.
     fn run_for_responses(&self, op_name: &str) -> Vec<Value> {
-        let responses = self.simulate().history.events.into_iter().filter(|event| {
-            matches!(event.process, Actor::Process(_)) && event.kind == Kind::Ok && event.f.as_ref() == op_name
-        });
-        responses.map(|event| event.value).collect()
+        let history = self.simulate().history;
+        let responses = history
+            .events()
+            .filter(|event| matches!(event.process, Actor::Process(_)) && event.kind == Kind::Ok && event.f == op_name);
+        responses.map(|event| event.value.clone()).collect()
     }
 
     /// Runs the scenario and returns the totals of n1, n2 and n3 for each round of reads.

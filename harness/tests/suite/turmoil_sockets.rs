@@ -82,7 +82,7 @@ fn a_server_that_is_never_seen_to_listen_gets_requests_before_the_first_fault() 
     let case = Case::generate(0, &config, &registry).unwrap();
 
     let history = netsplit::simulate::run(&case).unwrap().history;
-    assert!(history.events[0].time < Duration::from_millis(case.schedule[0].at_ms));
+    assert!(history.event(0).time < Duration::from_millis(case.schedule[0].at_ms));
 }
 
 #[test]

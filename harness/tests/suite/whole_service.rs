@@ -28,7 +28,7 @@ fn the_second_seed_checks_a_response_to_every_request() {
         assert!(run.code == 0 && run.stdout.contains("Correct responses"), "{}", run.combined_output());
 
         let history = latest_trial(dir.path()).recording.history;
-        let responses = history.events.iter().filter(|event| event.kind == Kind::Ok);
+        let responses = history.events().filter(|event| event.kind == Kind::Ok);
         let names: BTreeSet<&str> = responses.filter_map(|event| event.f.strip_prefix("quiet-")).collect();
         assert_eq!(Vec::from_iter(names).join(" "), requests, "{system}");
     }
@@ -69,8 +69,8 @@ fn the_setup_of_a_long_run_creates_every_link() {
     case.plan.finale.clear();
 
     let Trial { case, recording, .. } = Trial::run(case).unwrap();
-    let creates = recording.history.events.iter().filter(|event| event.kind == Kind::Ok && &*event.f == "create");
-    let links: BTreeSet<&Value> = creates.map(|event| &event.key).collect();
+    let creates = recording.history.events().filter(|event| event.kind == Kind::Ok && &*event.f == "create");
+    let links: BTreeSet<&Value> = creates.map(|event| event.key).collect();
     assert_eq!(links.len(), case.setup.len());
 }
 
@@ -103,8 +103,8 @@ fn no_request_uses_a_connection_that_redis_has_closed() {
     let scenario = "redis --workload retarget --fault crash=redis,at=3100ms,for=100ms --duration 5s --rate 5";
     run_in(dir.path(), &format!("run {scenario} --out ."));
 
-    let events = latest_trial(dir.path()).recording.history.events;
-    let after_restart: Vec<_> = events.iter().filter(|event| event.time.as_millis() > 3500).collect();
+    let history = latest_trial(dir.path()).recording.history;
+    let after_restart: Vec<_> = history.events().filter(|event| event.time.as_millis() > 3500).collect();
     assert!(after_restart.len() > 10, "{after_restart:?}");
     assert!(after_restart.iter().all(|event| event.error.is_none()), "{after_restart:?}");
 }
@@ -135,8 +135,8 @@ fn only_a_redirect_that_was_counted_is_an_acknowledged_click() {
         let run = run_in(dir.path(), &format!("run {system} --workload counter --fault {fault} {SMALL}"));
         assert_eq!(run.code, 0, "{}", run.combined_output());
 
-        let events = latest_trial(dir.path()).recording.history.events;
-        let mut errors = events.iter().filter_map(|event| event.error.as_deref());
+        let history = latest_trial(dir.path()).recording.history;
+        let mut errors = history.events().filter_map(|event| event.error);
         assert!(errors.any(|error| error.contains("302")), "{system}");
     }
 }

@@ -25,19 +25,20 @@ pub(crate) fn latest_trial(dir: &Path) -> Trial {
 /// Forges a run of a link shortener in which every accepted create undoes the earlier updates of its link, as far as the
 /// final reads show, and checks it again.
 pub(crate) fn with_updates_undone(Trial { case, mut recording, .. }: Trial) -> Trial {
-    let mut created_urls = BTreeMap::new();
-    for event in recording.history.events.iter_mut().filter(|event| event.kind == Kind::Ok) {
+    let mut created_urls = BTreeMap::<String, &Value>::new();
+    let original = recording.history.clone();
+    for (position, event) in original.events().enumerate().filter(|(_, event)| event.kind == Kind::Ok) {
         let key = event.key.to_string();
-        match &*event.f {
+        match event.f {
             "create" if matches!(event.value, Value::Text(_)) => {
-                created_urls.insert(key, event.value.clone());
+                created_urls.insert(key, event.value);
             }
             "write" => {
                 created_urls.remove(&key);
             }
             "read" if event.time >= case.settled_at() => {
                 if let Some(url) = created_urls.get(&key) {
-                    event.value = url.clone();
+                    recording.history.set_value(position, url);
                 }
             }
             _ => {}

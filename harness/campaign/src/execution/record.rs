@@ -253,10 +253,7 @@ fn culprits(trial: &Trial, signature: &Signature) -> Vec<Option<String>> {
 pub(crate) fn culprit_function(trial: &Trial, signature: &Signature) -> Option<String> {
     let culprit_index = trial.results.evidence_of(signature)?.culprit?;
     let operations = trial.recording.history.operations().unwrap_or_default();
-    operations
-        .iter()
-        .find(|operation| operation.index() == culprit_index)
-        .map(|operation| operation.invocation.f.to_string())
+    operations.iter().find(|operation| operation.index() == culprit_index).map(|operation| operation.f().to_string())
 }
 
 /// Returns a copy of `case` with its faults removed, or `None` if it has no faults.

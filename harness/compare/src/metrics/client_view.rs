@@ -57,14 +57,14 @@ fn as_seen_by_clients(completed_run: &CompletedRun<'_>, fault: Option<&RegionFau
     let main_phase = completed_run.main_phase();
     let timeout = case.request_timeout();
     let mut rng = labeled_rng(case.seed, "distant clients");
-    let mut events = history.events.clone();
+    let mut events = history.events().collect::<Vec<_>>();
     let mut idle_since: BTreeMap<u64, Duration> = BTreeMap::new();
     let operations = history.operations().unwrap_or_default();
     let mut last_process = operations.iter().map(Operation::process).max().unwrap_or_default();
     for operation in operations {
-        let (invocation, process) = (operation.invocation, operation.process());
+        let (invocation, process) = (operation.invocation(), operation.process());
         let client_region = main_phase.contains(&invocation.time).then(|| clients.of(process).region);
-        let node_region = invocation.node.as_deref().and_then(|node| placement.region_of(node));
+        let node_region = invocation.node.and_then(|node| placement.region_of(node));
         let Some((client_region, node_region)) = client_region.zip(node_region) else { continue };
         let mut delays = [Duration::ZERO; 2];
         if client_region != node_region {
@@ -75,8 +75,8 @@ fn as_seen_by_clients(completed_run: &CompletedRun<'_>, fault: Option<&RegionFau
         }
         let earliest = idle_since.get(&process).copied().unwrap_or_default();
         let sent_at = invocation.time.saturating_sub(delays[0]).max(earliest);
-        events[operation.invoked_at].time = sent_at;
-        let Some(index) = operation.completed_at else { continue };
+        events[operation.invoked_at()].time = sent_at;
+        let Some(index) = operation.completed_at() else { continue };
         let latency = events[index].time.saturating_sub(invocation.time) + delays[0] + delays[1];
         events[index].time = sent_at + latency;
         idle_since.insert(process, events[index].time);
@@ -84,17 +84,17 @@ fn as_seen_by_clients(completed_run: &CompletedRun<'_>, fault: Option<&RegionFau
             fault.is_some_and(|fault| fault.blocks(client_region, node_region, &(sent_at..sent_at + latency)));
         if events[index].kind == Kind::Ok && (is_blocked || client_region != node_region && latency > timeout) {
             events[index].kind = Kind::Info;
-            events[index].value = invocation.value.clone();
-            events[index].error = Some("the response did not reach the client's region in time".into());
+            events[index].value = invocation.value;
+            events[index].error = Some("the response did not reach the client's region in time");
             // A process ends with an unknown outcome, so the request gets a process of its own.
             let client_count = clients.0.len() as u64;
             let client = process % client_count;
             last_process = (last_process / client_count + 1) * client_count + client;
             events[index].process = Actor::Process(last_process);
-            events[operation.invoked_at].process = Actor::Process(last_process);
+            events[operation.invoked_at()].process = Actor::Process(last_process);
         }
     }
     events.sort_by_key(|event| event.time);
     (0..).zip(&mut events).for_each(|(index, event)| event.index = index);
-    History { events }
+    events.into_iter().collect()
 }

@@ -23,8 +23,8 @@ pub(crate) fn measure(operations: &[Operation<'_>], healed_at: Duration, node_co
 fn measure_key(operations: &[Operation<'_>], healed_at: Duration, node_count: usize) -> Option<Estimate> {
     let mut reads_by_node: BTreeMap<Option<&str>, Vec<(f64, &Value)>> = BTreeMap::new();
     for read in operations.iter().filter(|operation| operation.f() == "read") {
-        if let Some((delay, value)) = read.invocation.time.checked_sub(healed_at).zip(read.response()) {
-            reads_by_node.entry(read.invocation.node.as_deref()).or_default().push((to_ms(delay), value));
+        if let Some((delay, value)) = read.invocation().time.checked_sub(healed_at).zip(read.response()) {
+            reads_by_node.entry(read.invocation().node).or_default().push((to_ms(delay), value));
         }
     }
     let final_values: Vec<&Value> =

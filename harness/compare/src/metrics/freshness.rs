@@ -54,7 +54,7 @@ impl Freshness {
             lost_writes: ratio(lost.count(), losses.checked + losses.hidden),
             unreplicated_writes: ratio(losses.unreplicated.len(), losses.checked + losses.hidden),
             duplicate_aliases: ratio(claims.aliases.len(), claims.contested),
-            offenders: offenders.map(|operation| operation.invoked_at).collect(),
+            offenders: offenders.map(|operation| operation.invoked_at()).collect(),
         }
     }
 
@@ -69,6 +69,6 @@ impl Freshness {
 
     /// Returns whether a request is a stale read or a lost write.
     pub(super) fn is_anomaly(&self, request: &Operation<'_>) -> bool {
-        self.offenders.contains(&request.invoked_at)
+        self.offenders.contains(&request.invoked_at())
     }
 }

@@ -33,7 +33,7 @@ impl Loss {
 
 /// Returns whether a request got the response “not found” for a link that exists since the `setup`.
 pub(super) fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> bool {
-    request.response() == Some(&Value::Nil) && setup.iter().any(|op| op.key_value() == request.invocation.key)
+    request.response() == Some(&Value::Nil) && setup.iter().any(|op| op.key_value() == *request.key())
 }
 
 impl CompletedRun<'_> {
@@ -45,14 +45,14 @@ impl CompletedRun<'_> {
         }
 
         let load = self.load_period();
-        let is_late = |request: &Operation<'_>| request.invocation.time >= load.end;
+        let is_late = |request: &Operation<'_>| request.invocation().time >= load.end;
         let mut operations = facts.operations.clone();
         operations
             .retain(|request| !is_late(request) || self.is_probe(request) && self.is_served_during_fault(request));
 
         let final_from = operations.iter().find(|request| is_late(request)).map(Operation::index);
         let facts = Facts::new(facts.history, operations, Schema::new(facts.schema.data_type, final_from));
-        let at_risk = |write: &Operation<'_>| (self.main_phase().start..load.start).contains(&write.invocation.time);
+        let at_risk = |write: &Operation<'_>| (self.main_phase().start..load.start).contains(&write.invocation().time);
         Freshness::from_facts(&facts, at_risk)
     }
 
@@ -64,8 +64,9 @@ impl CompletedRun<'_> {
     /// Returns whether the remaining hosts cannot serve some key. A cache may, but then the only durable copy is gone.
     fn is_unreadable(&self, operations: &[Operation<'_>]) -> bool {
         let mut reads = operations.to_vec();
-        reads
-            .retain(|read| read.invocation.time >= self.load_period().end && self.is_probe(read) && read.f() == "read");
+        reads.retain(|read| {
+            read.invocation().time >= self.load_period().end && self.is_probe(read) && read.f() == "read"
+        });
 
         let has_lost_redis =
             self.trial.case.system.redis.is_some() && self.run.scenario.hosts().iter().any(|host| host == REDIS_HOST);

@@ -36,7 +36,7 @@ pub(crate) use completed_run::CompletedRun;
 /// Returns whether a request of a probe is an update, or the new link that replaces it. The setup does not count.
 pub(crate) fn is_write(request: &Operation<'_>) -> bool {
     match request.f() {
-        "create" => !request.invocation.value.as_text().is_some_and(is_initial_url),
+        "create" => !request.argument().as_text().is_some_and(is_initial_url),
         name => name == "write",
     }
 }
@@ -44,6 +44,6 @@ pub(crate) fn is_write(request: &Operation<'_>) -> bool {
 /// Groups operations by key. Each group keeps the order of the invocations.
 pub fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
     let mut operations = operations.to_vec();
-    operations.sort_by_key(|operation| &operation.invocation.key);
-    operations.chunk_by(|a, b| a.invocation.key == b.invocation.key).map(<[_]>::to_vec).collect()
+    operations.sort_by_key(|operation| operation.key());
+    operations.chunk_by(|a, b| a.key() == b.key()).map(<[_]>::to_vec).collect()
 }

@@ -182,12 +182,12 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
 /// aliases have a share of their own.
 fn workload_shares(completed_run: &CompletedRun<'_>, facts: &Facts<'_>) -> Freshness {
     let main_phase = completed_run.main_phase();
-    let requests = facts.operations.iter().filter(|request| main_phase.contains(&request.invocation.time));
+    let requests = facts.operations.iter().filter(|request| main_phase.contains(&request.invocation().time));
     let workload = requests.filter(|request| !completed_run.is_probe(request));
-    let keys: BTreeSet<&Value> = workload.map(|request| &request.invocation.key).collect();
+    let keys: BTreeSet<&Value> = workload.map(|request| request.key()).collect();
 
     let mut operations = facts.operations.clone();
-    operations.retain(|request| keys.contains(&request.invocation.key) || completed_run.clients.0.is_empty());
+    operations.retain(|request| keys.contains(request.key()) || completed_run.clients.0.is_empty());
     operations.retain(|request| request.f() != "claim");
     completed_run.freshness(&Facts::new(facts.history, operations, facts.schema.clone()))
 }

@@ -33,16 +33,16 @@ fn oldest_stale_read(operations: &[Operation<'_>], freshness: &Freshness) -> Dur
         let writes = || operations.iter().filter(|operation| operation.f() != "read");
 
         for read in operations.iter().filter(|read| read.f() == "read" && freshness.is_anomaly(read)) {
-            let source = writes().find(|write| read.response() == Some(&write.invocation.value));
-            let written_at = source.and_then(|write| write.completed_at);
-            let newer_writes = writes().filter(|write| Some(write.invoked_at) > written_at);
+            let source = writes().find(|write| read.response() == Some(write.argument()));
+            let written_at = source.and_then(|write| write.completed_at());
+            let newer_writes = writes().filter(|write| Some(write.invoked_at()) > written_at);
 
             let known_at = |write: &Operation<'_>| {
-                let readers = operations.iter().filter(|read| read.response() == Some(&write.invocation.value));
+                let readers = operations.iter().filter(|read| read.response() == Some(write.argument()));
                 if is_acknowledged(write) { served_at(write) } else { readers.filter_map(served_at).min() }
             };
             let outdated_at = newer_writes.filter_map(known_at).min().unwrap_or(Duration::MAX);
-            oldest = oldest.max(read.invocation.time.saturating_sub(outdated_at)).max(Duration::from_millis(1));
+            oldest = oldest.max(read.invocation().time.saturating_sub(outdated_at)).max(Duration::from_millis(1));
         }
     }
     oldest
@@ -53,7 +53,7 @@ fn oldest_stale_read(operations: &[Operation<'_>], freshness: &Freshness) -> Dur
 fn observable_age(operations: &[Operation<'_>], final_reads_from: Duration) -> Duration {
     let age_of_key = |operations: &[Operation<'_>]| {
         let updates = operations.iter().filter(|write| is_write(write) && is_acknowledged(write));
-        let reads = operations.iter().filter(|read| read.f() == "read").map(|read| read.invocation.time);
+        let reads = operations.iter().filter(|read| read.f() == "read").map(|read| read.invocation().time);
         reads.filter(|time| *time < final_reads_from).max()?.checked_sub(updates.filter_map(served_at).min()?)
     };
     group_by_key(operations).iter().filter_map(|operations| age_of_key(operations)).max().unwrap_or_default()

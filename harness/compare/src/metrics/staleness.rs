@@ -33,15 +33,15 @@ pub(crate) fn aged_reads(operations: &[Operation<'_>], final_reads_from: Duratio
     let mut aged_reads = Vec::new();
     for operations in group_by_key(operations) {
         let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| is_write(operation)).collect();
-        for read in operations.iter().filter(|read| read.f() == "read" && read.invocation.time < final_reads_from) {
+        for read in operations.iter().filter(|read| read.f() == "read" && read.invocation().time < final_reads_from) {
             let Some(value) = read.response() else { continue };
             let precedes =
-                |write: &&Operation<'_>| is_acknowledged(write) && write.completed_at < Some(read.invoked_at);
+                |write: &&Operation<'_>| is_acknowledged(write) && write.completed_at() < Some(read.invoked_at());
             let Some(latest) = writes.iter().rposition(precedes) else { continue };
-            let acknowledged_at = writes[latest].completion.map_or_default(|completion| completion.time);
+            let acknowledged_at = writes[latest].completion().map_or_default(|completion| completion.time);
             aged_reads.push(AgedRead {
-                age: read.invocation.time.saturating_sub(acknowledged_at),
-                is_stale: writes[latest..].iter().all(|write| write.invocation.value != *value),
+                age: read.invocation().time.saturating_sub(acknowledged_at),
+                is_stale: writes[latest..].iter().all(|write| write.argument() != value),
             });
         }
     }
@@ -57,11 +57,10 @@ pub(crate) fn missed_own_writes(
     let mut missed = Ratio::default();
     for operation in operations {
         let Some(previous) = previous_by_process.insert(operation.process(), operation) else { continue };
-        let follows_own_write =
-            is_write(previous) && is_acknowledged(previous) && previous.invocation.key == operation.invocation.key;
+        let follows_own_write = is_write(previous) && is_acknowledged(previous) && previous.key() == operation.key();
         if follows_own_write && operation.f() == "read" && operation.is_ok() {
             // A read that returns its own write can still miss a rival's.
-            missed.record(operation.response() != Some(&previous.invocation.value) && is_stale(previous, operation));
+            missed.record(operation.response() != Some(previous.argument()) && is_stale(previous, operation));
         }
     }
     missed

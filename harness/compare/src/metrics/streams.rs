@@ -41,7 +41,7 @@ impl RequestKind {
         let has_links = case.workload.name == RETARGET.name;
         match request.f() {
             _ if !has_links && !has_plain_requests(case) => RequestKind::Other,
-            "read" if has_links && request.invocation.value.is_nil() => RequestKind::Click,
+            "read" if has_links && request.argument().is_nil() => RequestKind::Click,
             "read" => RequestKind::Read,
             "claim" => RequestKind::Claim,
             "create" if has_links && !lacks_updates(case) => RequestKind::Create,
@@ -127,7 +127,7 @@ pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<
     let mut connections = BTreeSet::new();
     let mut attempts: BTreeMap<StreamId, Vec<Attempt>> = BTreeMap::new();
     for request in operations {
-        let sent_at = request.invocation.time;
+        let sent_at = request.invocation().time;
         let node = request.node();
         let opens_connection = connections.insert((request.process(), node));
 

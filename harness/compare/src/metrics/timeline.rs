@@ -52,8 +52,8 @@ impl Timeline {
 
         let to_request = |operation: &Operation<'_>| {
             let sent_at =
-                Some(operation.invocation.time).filter(|time| (main_phase.start..charted_until).contains(time))?;
-            let completion = operation.completion?;
+                Some(operation.invocation().time).filter(|time| (main_phase.start..charted_until).contains(time))?;
+            let completion = operation.completion()?;
             Some(Request {
                 sent_at,
                 latency: completion.time.saturating_sub(sent_at),

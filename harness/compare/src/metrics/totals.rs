@@ -28,12 +28,12 @@ impl Totals {
         let mut totals = Totals::default();
 
         for request in operations {
-            let opens_connection = connections.insert((request.process(), &request.invocation.node));
-            if !period.contains(&request.invocation.time) {
+            let opens_connection = connections.insert((request.process(), request.invocation().node));
+            if !period.contains(&request.invocation().time) {
                 continue;
             }
 
-            let latency = served_at(request).map(|time| time.saturating_sub(request.invocation.time));
+            let latency = served_at(request).map(|time| time.saturating_sub(request.invocation().time));
             totals.served.record(latency.is_some());
             // Under faults, most requests can be the first of their client, which is idle for a timeout after each.
             let is_typical = !opens_connection || !case.schedule.is_empty();

@@ -194,7 +194,7 @@ pub fn stops_service(Trial { case, recording, .. }: &Trial) -> bool {
     let period = Duration::from_millis(step.at_ms + case.deadline_ms)..Duration::from_millis(step.ends_ms());
 
     let mut requests = recording.history.operations().unwrap_or_default();
-    requests.retain(|request| period.contains(&request.invocation.time));
+    requests.retain(|request| period.contains(&request.invocation().time));
     !requests.is_empty() && requests.iter().filter_map(served_at).all(|time| time >= period.end)
 }
 

@@ -67,7 +67,7 @@ impl Pace {
         let outage = Duration::from_millis(step.at_ms)..Duration::from_millis(step.ends_ms());
 
         let writes = operations.iter().filter(|request| request.f() != "read");
-        let early_writes = writes.filter_map(|write| Some(write.invocation.time..served_at(write)?));
+        let early_writes = writes.filter_map(|write| Some(write.invocation().time..served_at(write)?));
         let early_writes = early_writes.filter(|write| write.end < outage.start);
         let ready_at = early_writes.clone().map(|write| write.end).min().unwrap_or_default();
         self.ready_ms = self.ready_ms.max(to_millis(ready_at));

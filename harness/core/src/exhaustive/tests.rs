@@ -64,15 +64,15 @@ fn at_every_node_a_write_starts_in_every_tick_and_the_first_completes_before_the
 
     for node in &trial.case.nodes {
         let is_early_update = |write: &&netsplit_checker::Operation<'_>| {
-            write.f() == "write" && write.node() == node && write.invocation.time <= fault_at
+            write.f() == "write" && write.node() == node && write.invocation().time <= fault_at
         };
         let writes: Vec<_> = operations.iter().filter(is_early_update).collect();
 
         assert!(served_at(writes[0]).is_some_and(|time| time <= fault_at), "{node}");
-        assert_eq!(writes[writes.len() - 1].invocation.time, fault_at);
+        assert_eq!(writes[writes.len() - 1].invocation().time, fault_at);
         for pair in writes.windows(2) {
-            assert_eq!(pair[1].invocation.time, pair[0].invocation.time + trial.case.tick());
-            assert_ne!(pair[0].invocation.key, pair[1].invocation.key);
+            assert_eq!(pair[1].invocation().time, pair[0].invocation().time + trial.case.tick());
+            assert_ne!(pair[0].key(), pair[1].key());
         }
     }
 }

@@ -62,7 +62,7 @@ impl<'h> MainPhase<'h> {
     /// Selects the operations that began during the main phase.
     pub fn new(case: &Case, operations: &[Operation<'h>]) -> MainPhase<'h> {
         let mut operations = operations.to_vec();
-        operations.retain(|operation| case.main_phase().contains(&operation.invocation.time));
+        operations.retain(|operation| case.main_phase().contains(&operation.invocation().time));
         let conditions = if !unanswered::is_fault_free(case) {
             RunConditions::Faults
         } else if unanswered::has_fast_links(case) && !case.is_nondeterministic() {
@@ -134,7 +134,7 @@ pub(super) fn find_shortfall(run: &Run<'_>) -> Option<String> {
 /// Returns whether several requests ended before the first fault, and none of them succeeded.
 pub(super) fn fails_without_faults(Run { case, facts, .. }: &Run<'_>) -> bool {
     let first_fault = case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min();
-    let completions = facts.operations.iter().filter_map(|operation| operation.completion);
+    let completions = facts.operations.iter().filter_map(|operation| operation.completion());
     let mut early = completions.filter(|completion| first_fault.is_none_or(|time| completion.time < time));
     early.clone().count() >= MIN_EARLY_FAILURES && !early.any(is_success)
 }
@@ -149,9 +149,9 @@ pub(super) fn find_missing_writes(Run { case, contract, facts, .. }: &Run<'_>) -
     };
 
     // The setup is enough for a small run, in which a correct system may refuse every later write.
-    let follows_setup = |write: &&Operation<'_>| write.invocation.time >= case.main_phase().start;
+    let follows_setup = |write: &&Operation<'_>| write.invocation().time >= case.main_phase().start;
     let is_small = attempts().filter(follows_setup).count() < MIN_REQUESTS;
-    let ends_in_time = |write: &Operation<'_>| write.completion.is_some_and(|end| end.time <= case.main_phase().end);
+    let ends_in_time = |write: &Operation<'_>| write.completion().is_some_and(|end| end.time <= case.main_phase().end);
     if writes.iter().any(|write| is_small || follows_setup(&write) && ends_in_time(write)) {
         return None;
     }
@@ -172,17 +172,17 @@ fn find_unfinished_setup(Run { case, facts, .. }: &Run<'_>) -> Option<String> {
 /// Describes the links that the setup did not create.
 pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<String> {
     let start = case.main_phase().start;
-    let setup = || operations.iter().filter(|operation| operation.invocation.time < start);
+    let setup = || operations.iter().filter(|operation| operation.invocation().time < start);
 
     let acknowledged = setup().filter(|create| is_acknowledged(create));
-    let created: BTreeSet<&Value> = acknowledged.map(|create| &create.invocation.key).collect();
+    let created: BTreeSet<&Value> = acknowledged.map(|create| create.key()).collect();
     let missing_count = case.setup.iter().filter(|op| !created.contains(&op.key_value())).count();
     if missing_count == 0 {
         return None;
     }
 
     let problem = format!("the setup did not create {missing_count} of {} links", case.setup.len());
-    Some(match setup().rev().find_map(|create| create.completion?.error.as_deref()) {
+    Some(match setup().rev().find_map(|create| create.completion()?.error) {
         Some(error) => format!("{problem}. The last error was: {}", sanitize(error.trim_end(), MAX_SETUP_ERROR_CHARS)),
         None if case.settings().may_be_misconfigured => format!("{problem} in time. Set a longer `startup_timeout`"),
         None => format!("{problem} in time"),
@@ -190,7 +190,7 @@ pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<S
 }
 
 fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'o>>) -> String {
-    let error = operations.find_map(|operation| operation.completion?.error.as_deref());
+    let error = operations.find_map(|operation| operation.completion()?.error);
     error.map_or_default(|error| format!(". The first error was: {}", sanitize(error, 200)))
 }
 
@@ -202,7 +202,7 @@ fn describe_low_success_rate(
     enough: usize,
 ) -> Option<String> {
     let total = operations.len();
-    let success_count = operations.iter().filter(|operation| operation.completion.is_some_and(is_success)).count();
+    let success_count = operations.iter().filter(|operation| operation.completion().is_some_and(is_success)).count();
     if total < MIN_REQUESTS || success_count >= enough || success_count * 100 >= total * min_percent {
         return None;
     }
@@ -230,21 +230,9 @@ mod tests {
     fn verdict_for(conditions: RunConditions, groups: &[OperationGroup]) -> &'static str {
         let mut history = History::default();
         for &(_, op_name, outcome, duration) in groups.iter().flat_map(|group| std::iter::repeat_n(group, group.0)) {
-            let process = Actor::Process(history.events.len() as u64);
+            let process = Actor::Process(history.len() as u64);
             for (kind, time) in [(Kind::Invoke, Duration::ZERO), (outcome, duration)] {
-                let (index, process) = (history.events.len() as u64, process.clone());
-                let (key, value) = (Value::Nil, Value::Nil);
-                history.events.push(Event {
-                    index,
-                    time,
-                    process,
-                    node: None,
-                    kind,
-                    f: op_name.into(),
-                    key,
-                    value,
-                    error: None,
-                });
+                history.push(Event { index: history.len() as u64, time, ..Event::new(process, kind, op_name) });
             }
         }
         let phase = MainPhase {

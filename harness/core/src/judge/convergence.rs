@@ -41,11 +41,11 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
     let settled_at = plan.settled_at();
     let final_ops: Vec<&Operation<'a>> = operations
         .iter()
-        .filter(|operation| operation.invocation.time >= settled_at && !is_quiet(operation.f()))
+        .filter(|operation| operation.invocation().time >= settled_at && !is_quiet(operation.f()))
         .collect();
     let expected_responses = most_common_responses(&final_ops);
     let to_read = |operation: &&Operation<'a>| {
-        let completion = operation.completion?;
+        let completion = operation.completion()?;
         let request = request_of(operation);
         let agreement = match operation.outcome() {
             Outcome::Ok(response) if expected_responses.get(&request) == Some(&response) => Agreement::Agrees,
@@ -58,7 +58,7 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
 }
 
 fn request_of<'a>(operation: &Operation<'a>) -> (&'a Value, &'a Value) {
-    (&operation.invocation.key, &operation.invocation.value)
+    (operation.key(), operation.argument())
 }
 
 /// Returns the most common response to each request. Ties go to the smallest value, so that the result is

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::{Actor, Event, Kind};
+use netsplit_checker::Event;
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::node::REDIS_HOST;
 
@@ -211,9 +211,9 @@ impl Coverage {
         let (mut read_during_fault, mut read_after_fault) = (BTreeSet::new(), BTreeSet::new());
         // A transaction can include reads.
         let shows_state =
-            |event: &&Event| is_response(event) && (matches!(&*event.f, "read" | "txn") || plan.runs_actions());
-        for event in recording.history.events.iter().filter(shows_state) {
-            let Some(node) = event.node.as_deref() else { continue };
+            |event: &Event<'_>| is_response(*event) && (matches!(event.f, "read" | "txn") || plan.runs_actions());
+        for event in recording.history.events().filter(shows_state) {
+            let Some(node) = event.node else { continue };
             if read_during_fault.contains(node) && read_after_fault.contains(node) {
                 continue;
             }
@@ -245,14 +245,12 @@ fn partitions_needed(goal_count: usize, probability: f64) -> f64 {
 
 /// Returns whether a client's write was open at time `time`. If `receiver` is set, only writes to that node count.
 fn has_write_in_flight(recording: &Recording, receiver: Option<&str>, time: Duration) -> bool {
-    let earlier_events = recording.history.events.iter().take_while(|event| event.time < time);
-    let mut has_pending_write = BTreeMap::new();
-    for event in earlier_events {
-        let Actor::Process(process) = event.process else { continue };
-        let involves_host = receiver.is_none() || event.node.as_deref() == receiver;
-        has_pending_write.insert(process, event.kind == Kind::Invoke && &*event.f != "read" && involves_host);
-    }
-    has_pending_write.values().any(|write| *write)
+    let history = &recording.history;
+    let end = history.events().position(|event| event.time >= time).unwrap_or(history.len());
+    history.invoked_operations().take_while(|operation| operation.invoked_at() < end).any(|operation| {
+        let is_open = operation.completed_at().is_none_or(|position| position >= end);
+        is_open && operation.f() != "read" && (receiver.is_none() || operation.invocation().node == receiver)
+    })
 }
 
 /// A flag for each link, indexed by its sender and then by its receiver.

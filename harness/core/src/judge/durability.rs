@@ -45,17 +45,17 @@ impl<'h> Circumstances<'h> {
         Facts { history, operations, .. }: &Facts<'h>,
         surviving_writes: &BTreeSet<u64>,
     ) -> Circumstances<'h> {
-        let faults = || history.events.iter().filter(|event| matches!(event.process, Actor::Other(_)));
+        let faults = || history.events().filter(|event| matches!(event.process, Actor::Other(_)));
 
         let mut rivals: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| matches!(operation.f(), "claim" | "delete")) {
             if is_acknowledged(operation) || operation.outcome() == Outcome::Info {
-                rivals.entry(&operation.invocation.key).or_default().push(*operation);
+                rivals.entry(operation.key()).or_default().push(*operation);
             }
         }
 
         Circumstances {
-            first_skew: faults().find(|fault| *fault.f == *Family::Skew.name()).map(|fault| fault.index),
+            first_skew: faults().find(|fault| fault.f == Family::Skew.name()).map(|fault| fault.index),
             first_fault: faults().next().map(|fault| fault.index),
             has_lost_disk: faults().any(|fault| loses_data(&fault.f)),
             surviving_writes: surviving_writes.clone(),
@@ -66,12 +66,12 @@ impl<'h> Circumstances<'h> {
     /// Returns the first of the `declared` reasons that can explain `loss`.
     pub(super) fn find_reason(&self, declared: &[LossReason], loss: &LostWrite<'_>) -> Option<LossReason> {
         let LostWrite { write, winner, .. } = loss;
-        let acknowledged_at = write.completion.map(|completion| completion.index);
+        let acknowledged_at = write.completion().map(|completion| completion.index);
         let follows = |fault: Option<u64>| fault.is_some() && fault < acknowledged_at;
         let lost_to_update = winner.is_some_and(|winner| winner.f() == "write");
-        let rivals = || self.rivals.get(&write.invocation.key).into_iter().flatten();
+        let rivals = || self.rivals.get(write.key()).into_iter().flatten();
         let races_with_write = |delete: &Operation<'_>| {
-            let is_earlier = is_acknowledged(delete) && delete.completed_at < Some(write.invoked_at);
+            let is_earlier = is_acknowledged(delete) && delete.completed_at() < Some(write.invoked_at());
             // A create after a delete loses to an update that its node has not seen.
             delete.f() == "delete" && (!is_earlier || write.f() == "create")
         };

@@ -73,7 +73,7 @@ struct OperationTimes {
 fn operation_times(history: &History) -> BTreeMap<Option<&str>, OperationTimes> {
     let mut times_by_node: BTreeMap<_, OperationTimes> = BTreeMap::new();
     for event in history.client_events() {
-        let times = times_by_node.entry(event.node.as_deref()).or_default();
+        let times = times_by_node.entry(event.node).or_default();
         let list = if event.kind == Kind::Invoke { &mut times.invocations } else { &mut times.completions };
         list.push(event.time);
     }

@@ -31,23 +31,20 @@ mod tests {
 
     /// Builds a history of alternating writes and reads, in which every read returns `read_value`.
     fn alternating_history(count: u64, read_value: &Value) -> History {
-        let event = |index: u64, kind, op_name: &str, value: &Value| Event {
+        let key = &Value::from("k");
+        let event = |index, kind, op_name, value| Event {
             index,
             time: Duration::from_millis(index),
-            process: Actor::Process(0),
-            node: None,
-            kind,
-            f: op_name.into(),
-            key: Value::from("k"),
-            value: value.clone(),
-            error: None,
+            key,
+            value,
+            ..Event::new(Actor::Process(0), kind, op_name)
         };
         let event_pair = |n: u64| {
             let (op_name, response) =
                 if n.is_multiple_of(2) { ("write", &Value::Int(1)) } else { ("read", read_value) };
             [event(2 * n, Kind::Invoke, op_name, &Value::Nil), event(2 * n + 1, Kind::Ok, op_name, response)]
         };
-        History { events: (0..count).flat_map(event_pair).collect() }
+        (0..count).flat_map(event_pair).collect()
     }
 
     #[test]

@@ -72,7 +72,7 @@ impl<'r> Run<'r> {
     /// needs none of these checkers.
     pub fn guarantee(&self, chosen: Option<Model>) -> Option<ConsistencyGuarantee> {
         let level = chosen.unwrap_or(self.contract.model).level()?;
-        let settled_from = self.facts.schema.final_from.unwrap_or(self.history.events.len() as u64);
+        let settled_from = self.facts.schema.final_from.unwrap_or(self.history.len() as u64);
         Some(ConsistencyGuarantee { level, settled_from })
     }
 
@@ -168,7 +168,7 @@ pub(super) fn judge(case: &Case) -> &'static dyn Judge {
 /// Returns how to read the `history` of a run of `case`.
 fn schema(case: &Case, history: &History) -> Schema {
     let settled_at = case.settled_at();
-    let first_final_read = history.events.iter().find(|event| event.time >= settled_at);
+    let first_final_read = history.events().find(|event| event.time >= settled_at);
     // Shrinking can remove the final reads, and then a late read must not count as final.
     let final_from = (!case.finale.is_empty()).then(|| first_final_read.map_or(u64::MAX, |event| event.index));
 

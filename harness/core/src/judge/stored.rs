@@ -66,24 +66,20 @@ impl Label {
             inconclusive: results.vacuous.clone().filter(|_| contract.unconfirmable.is_none()),
         };
 
+        let time = history.events().next_back().map_or_default(|event| event.time);
         let mut history = history.clone();
-        history.events.push(Event {
-            index: history.events.len() as u64,
-            time: history.events.last().map_or_default(|event| event.time),
-            process: Actor::Other(LABEL_ACTOR.into()),
-            node: None,
-            kind: Kind::Info,
-            f: LABEL_EVENT.into(),
-            key: Value::Nil,
-            value: Value::text(serde_json::to_string(&label).expect("a label is plain data")),
-            error: None,
+        history.push(Event {
+            index: history.len() as u64,
+            time,
+            value: &Value::text(serde_json::to_string(&label).expect("a label is plain data")),
+            ..Event::new(Actor::Other(LABEL_ACTOR), Kind::Info, LABEL_EVENT)
         });
         Cow::Owned(history)
     }
 
     /// Returns the label of a stored history, if it has one.
     pub fn read(history: &History) -> Option<Label> {
-        let event = history.events.last().filter(|event| event.process == Actor::Other(LABEL_ACTOR.into()))?;
+        let event = history.events().next_back().filter(|event| event.process == Actor::Other(LABEL_ACTOR))?;
         serde_json::from_str(event.value.as_text()?).ok()
     }
 

@@ -84,7 +84,7 @@ fn surviving_copies<'r>(
 
 fn has_copy(loss: &LostWrite<'_>, copies: &[(&str, &StoredValue)], facts: &Facts<'_>) -> bool {
     // The elements of a set are links with keys of their own.
-    let key = loss.write.invocation.key.as_text();
+    let key = loss.write.key().as_text();
     let mut values = copies.iter().filter(|(own, _)| key.is_none_or(|key| key == *own)).map(|(_, value)| value);
 
     // Increments all look alike, so any copy with a higher count has a lost increment.
@@ -95,15 +95,14 @@ fn has_copy(loss: &LostWrite<'_>, copies: &[(&str, &StoredValue)], facts: &Facts
 
     // A copy of a URL that was written twice may come from the other write.
     let Some(url) = written_url(&loss.write) else { return false };
-    let is_same_write =
-        |other: &&Operation<'_>| other.invocation.key.as_text() == key && written_url(other) == Some(url);
+    let is_same_write = |other: &&Operation<'_>| other.key().as_text() == key && written_url(other) == Some(url);
     values.any(|value| value.text == url || value.siblings.iter().any(|sibling| sibling == url))
         && facts.operations.iter().filter(is_same_write).count() == 1
 }
 
 /// The last argument of a compare-and-set is its new value.
 fn written_url<'h>(write: &Operation<'h>) -> Option<&'h str> {
-    let argument = &write.invocation.value;
+    let argument = write.argument();
     let url = if write.f() == "cas" { argument.as_list()?.last()? } else { argument };
     url.as_text().filter(|_| write.f() != "read")
 }

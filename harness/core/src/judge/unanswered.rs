@@ -60,8 +60,9 @@ pub(super) fn has_fast_links(case: &Case) -> bool {
 /// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in
 /// `fail`.
 pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
-    let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= timeout;
-    !operation.completion.is_some_and(is_response) && operation.completion.is_none_or(reached_deadline)
+    let reached_deadline =
+        |completion: Event<'_>| completion.time.saturating_sub(operation.invocation().time) >= timeout;
+    !operation.completion().is_some_and(is_response) && operation.completion().is_none_or(reached_deadline)
 }
 
 fn find_failing_quiet_request(case: &Case, operations: &[Operation<'_>]) -> Option<CheckerResult> {
@@ -76,7 +77,7 @@ fn find_failing_quiet_request(case: &Case, operations: &[Operation<'_>]) -> Opti
         attempts.len(),
         first.f(),
         first.index(),
-        sanitize(first.completion?.error.as_deref()?, 200)
+        sanitize(first.completion()?.error?, 200)
     );
     Some(violation("never-answered", &attempts, summary, Vec::new()))
 }
@@ -88,7 +89,7 @@ fn find_unanswered(operations: &[Operation<'_>], timeout: Duration) -> Option<Ch
     let requests: Vec<_> = operations.iter().filter(is_unanswered).copied().collect();
     let first = requests.first()?;
     let index = first.index();
-    let node_suffix = first.invocation.node.as_ref().map_or_default(|node| format!(" at {node}"));
+    let node_suffix = first.invocation().node.as_ref().map_or_default(|node| format!(" at {node}"));
     let others_suffix =
         if requests.len() > 1 { format!(" (along with {} more)", requests.len() - 1) } else { String::new() };
     let summary = format!(

@@ -349,9 +349,9 @@ mod tests {
                 .expect("a slow disk is valid");
             let history = simulate::run(&case).expect("the simulated Redis needs no engine").history;
             let operations = history.operations().expect("every completion has an invocation");
-            let add_ops = operations.iter().filter(|operation| &*operation.invocation.f == "add");
-            let latencies =
-                add_ops.filter_map(|add| Some(add.completion?.time.saturating_sub(add.invocation.time).as_millis()));
+            let add_ops = operations.iter().filter(|operation| operation.f() == "add");
+            let latencies = add_ops
+                .filter_map(|add| Some(add.completion()?.time.saturating_sub(add.invocation().time).as_millis()));
             latencies.min().expect("the workload has adds")
         };
         let (fast_ms, slow_ms) = (min_add_latency_ms(6), min_add_latency_ms(50));
@@ -375,9 +375,11 @@ mod tests {
         let recording = simulate::run(&case).expect("the system needs no engine");
         let operations = recording.history.operations().expect("every completion has an invocation");
         let mut min_latencies: BTreeMap<&str, Duration> = BTreeMap::new();
-        for operation in operations.iter().filter(|operation| &*operation.invocation.f == "add") {
-            let (Some(node), Some(completion)) = (&operation.invocation.node, operation.completion) else { continue };
-            let latency = completion.time.saturating_sub(operation.invocation.time);
+        for operation in operations.iter().filter(|operation| operation.f() == "add") {
+            let (Some(node), Some(completion)) = (&operation.invocation().node, operation.completion()) else {
+                continue;
+            };
+            let latency = completion.time.saturating_sub(operation.invocation().time);
             min_latencies.entry(node).and_modify(|min| *min = latency.min(*min)).or_insert(latency);
         }
         for node in &case.nodes {

@@ -85,7 +85,7 @@ pub struct ActionRecord {
 
 impl ActionRecord {
     /// Reads the value of an event. Returns `None` if the event does not belong to an action.
-    pub fn from_event(event: &Event) -> Option<ActionRecord> {
+    pub fn from_event(event: Event<'_>) -> Option<ActionRecord> {
         ActionRecord::from_value(&event.value)
     }
 
@@ -139,12 +139,12 @@ pub fn is_refusal(value: &Value) -> bool {
 }
 
 /// Returns whether an event shows that the system handled a request: an `ok` completion, or a refused action.
-pub fn is_response(event: &Event) -> bool {
+pub fn is_response(event: Event<'_>) -> bool {
     event.kind == Kind::Ok || ActionRecord::from_event(event).is_some_and(|record| record.refused)
 }
 
 /// Returns whether an event shows that the system works: an `ok` completion, or a refusal that the config expects.
-pub fn is_success(event: &Event) -> bool {
+pub fn is_success(event: Event<'_>) -> bool {
     event.kind == Kind::Ok
         || ActionRecord::from_event(event).is_some_and(|record| record.refused && !record.is_unexpected_refusal())
 }

@@ -107,7 +107,7 @@ impl Recording {
 
     /// Returns the kind and the reason of the error in a history event, if the client classified the error.
     #[doc(hidden)]
-    pub fn error_details(&self, event: &Event) -> Option<&ErrorDetails> {
+    pub fn error_details(&self, event: Event<'_>) -> Option<&ErrorDetails> {
         self.contents.annotations.errors.get(event.error.as_deref()?)
     }
 

@@ -14,7 +14,7 @@ const CONTEXT_LINES: usize = 3;
 pub fn render_transcript(recording: &Recording) -> String {
     let history_text = digest::canonical_history(recording);
     let history_text = String::from_utf8_lossy(&history_text);
-    let mut events = recording.history.events.iter().zip(history_text.lines()).peekable();
+    let mut events = recording.history.events().zip(history_text.lines()).peekable();
     let mut text = String::new();
     for message in &recording.record.messages {
         while let Some((event, line)) = events.next_if(|(event, _)| event.time <= message.time()) {

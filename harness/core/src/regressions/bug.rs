@@ -42,7 +42,7 @@ impl BugTrigger {
         let mut operations: Vec<RequiredOperation> = Vec::new();
         for operation in history_operations.iter().filter(|operation| evidence_indexes.contains(&operation.index())) {
             if let Some((node, op)) =
-                plan.requests().find(|(node, op)| is_invocation_of(operation.invocation, node, op))
+                plan.requests().find(|(node, op)| is_invocation_of(operation.invocation(), node, op))
             {
                 operations.push(RequiredOperation {
                     node: node.into(),
@@ -100,17 +100,17 @@ pub(super) fn read_from_run_dir(path: &Path, capsule: &Capsule) -> Option<BugTri
 
 /// Returns whether the system handled an operation. A fixed application often refuses the actions that broke a rule.
 fn has_succeeded(operation: &Operation<'_>) -> bool {
-    operation.completion.is_some_and(is_response)
+    operation.completion().is_some_and(is_response)
 }
 
 /// Returns `true` if `event` is an invocation of `op` on `node`.
-fn is_invocation_of(event: &Event, node: &str, op: &Op) -> bool {
+fn is_invocation_of(event: Event<'_>, node: &str, op: &Op) -> bool {
     // The history of an action has the rendered request instead of the planned values.
     let has_same_arguments = || match ActionRecord::from_event(event).zip(PlannedAction::from_op(op)) {
         Some((record, planned)) => record.number == planned.number,
-        None => event.value == op.value(),
+        None => *event.value == op.value(),
     };
-    event.node.as_deref() == Some(node) && *event.f == *op.f && event.key == op.key_value() && has_same_arguments()
+    event.node.as_deref() == Some(node) && event.f == op.f && *event.key == op.key_value() && has_same_arguments()
 }
 
 /// What a rule of the config could see in a run. The default stands for a bug that is not about a rule.
@@ -221,7 +221,7 @@ impl RequiredOperation {
     /// that was invoked several times counts as successful if any invocation succeeded.
     fn succeeded_in(&self, operations: &[Operation<'_>]) -> Option<bool> {
         let invocations =
-            operations.iter().filter(|operation| is_invocation_of(operation.invocation, &self.node, &self.op));
+            operations.iter().filter(|operation| is_invocation_of(operation.invocation(), &self.node, &self.op));
         invocations.map(has_succeeded).max()
     }
 }

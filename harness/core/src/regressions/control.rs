@@ -60,7 +60,7 @@ fn find_refused_scenario(baseline: &Trial, bug: &Bug) -> Result<Option<String>, 
     }
     let is_accepted = |trial: &Trial| {
         let has_data = bug.rule_status(trial).doubt.is_none();
-        let mut events = trial.recording.history.events.iter().filter(|event| actions.contains(&&*event.f));
+        let mut events = trial.recording.history.events().filter(|event| actions.contains(&event.f));
         events.any(|event| event.kind == Kind::Ok || has_data && is_success(event))
     };
     if !case.runs_actions() || actions.is_empty() || is_accepted(baseline) {
@@ -71,7 +71,7 @@ fn find_refused_scenario(baseline: &Trial, bug: &Bug) -> Result<Option<String>, 
     if is_accepted(&Trial::run(calm_case)?) {
         return Ok(None);
     }
-    let error = baseline.recording.history.events.iter().find_map(|event| event.error.as_deref()).unwrap_or("not sent");
+    let error = baseline.recording.history.events().find_map(|event| event.error).unwrap_or("not sent");
     Ok(Some(sanitize(
         &format!(
             "the saved `{}` did not succeed ({}); repair the application, or save a new test",
@@ -86,12 +86,12 @@ fn find_dead_operation(scenario: &Case, control: &Trial) -> Option<String> {
     let names: BTreeSet<&str> = scenario.ops().map(|op| op.f.as_str()).collect();
     let min_attempts = if scenario.runs_actions() { 1 } else { MIN_ATTEMPTS };
     names.into_iter().find_map(|name| {
-        let events = control.recording.history.events.iter();
-        let completions: Vec<_> = events.filter(|event| *event.f == *name && event.kind != Kind::Invoke).collect();
+        let events = control.recording.history.events();
+        let completions: Vec<_> = events.filter(|event| event.f == name && event.kind != Kind::Invoke).collect();
         // An inconclusive run shows that the config does not expect an action to be refused every time.
         let allows_refusals = control.results.vacuous.is_none() || !scenario.runs_actions();
         if completions.len() < min_attempts
-            || completions.iter().any(|event| event.kind == Kind::Ok || allows_refusals && is_success(event))
+            || completions.iter().any(|event| event.kind == Kind::Ok || allows_refusals && is_success(*event))
         {
             return None;
         }

@@ -20,7 +20,7 @@ pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
             positions_by_number.extend(PlannedAction::from_op(&planned_op.op).map(|op| (op.number, (client, index))));
         }
     }
-    let invocations = trial.recording.history.events.iter().filter(|event| event.kind == Kind::Invoke);
+    let invocations = trial.recording.history.events().filter(|event| event.kind == Kind::Invoke);
     invocations
         .filter_map(|event| Some((event.index, positions_by_number.remove(&ActionRecord::from_event(event)?.number)?)))
         .collect()

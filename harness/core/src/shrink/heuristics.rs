@@ -58,10 +58,11 @@ impl Focus {
     fn new(search: &Search<'_>, evidence: &Evidence) -> Focus {
         let mut operations = search.trial.recording.history.operations().unwrap_or_default();
         operations.retain(|operation| evidence.operations.contains(&operation.index()));
-        let has_key = |op: &Op| operations.iter().any(|operation| operation.invocation.key == op.key_value());
+        let has_key = |op: &Op| operations.iter().any(|operation| *operation.key() == op.key_value());
 
         let mut plan = pin_to_recorded_times(search);
-        let end_times = operations.iter().map(|operation| operation.completion.unwrap_or(operation.invocation).time);
+        let end_times =
+            operations.iter().map(|operation| operation.completion().unwrap_or(operation.invocation()).time);
         if let Some(end_ms) = end_times.max().map(to_millis).filter(|ms| *ms < plan.settled_ms()) {
             plan = truncate_plan(&plan, plan.length_ms.min(end_ms + MARGIN_MS), search.workload());
             plan = without_final_reads(search, plan);
@@ -91,7 +92,7 @@ impl Focus {
         let named = retain(named_count, &|position| evidence_ops.contains(position));
 
         // Without earlier requests, an operation must first connect, and could then overlap the next operation.
-        let is_sequential = operations.is_sorted_by(|a, b| a.completion.is_some_and(|end| end.index < b.index()));
+        let is_sequential = operations.is_sorted_by(|a, b| a.completion().is_some_and(|end| end.index < b.index()));
         Focus {
             named: if is_sequential {
                 merge_clients(&named, &(1..named.scripts.len()).collect::<Vec<_>>())

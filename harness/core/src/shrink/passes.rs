@@ -78,7 +78,7 @@ pub fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
     for step in &mut pinned_plan.schedule {
         *step = search.trial.recording.resolve_step(step);
     }
-    for event in &search.trial.recording.history.events {
+    for event in search.trial.recording.history.events() {
         if let Some((client, index)) = positions_by_event.get(&event.index) {
             pinned_plan.scripts[*client][*index].at_ms = to_millis(event.time);
         }
@@ -256,8 +256,8 @@ pub fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s
 
 /// Returns the evidence that was complete earliest, because the fewest faults can have contributed to it.
 pub fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
-    let events = &search.trial.recording.history.events;
-    let first_final_read = events.iter().find(|event| event.time >= search.plan().main_phase().end);
+    let history = &search.trial.recording.history;
+    let first_final_read = history.events().find(|event| event.time >= search.plan().main_phase().end);
     let is_final = |index: &u64| first_final_read.is_some_and(|read| *index >= read.index);
     // Ignore final reads, because the anomaly that they reveal already existed when the other operations completed.
     matching_evidence(search).min_by_key(|Evidence { operations, .. }| {
@@ -281,17 +281,17 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     let may_be_redirected = |event: &Event| may_redirect && event.time.as_millis() < length_ms;
     let mut next_op_index = vec![0; scripts.len()];
     let mut positions_by_event = BTreeMap::new();
-    for event in &trial.recording.history.events {
+    for event in trial.recording.history.events() {
         let (Actor::Process(process), Kind::Invoke) = (&event.process, event.kind) else { continue };
         let client = usize::try_from(*process).unwrap_or(usize::MAX) % scripts.len();
         let Some(planned_op) = scripts[client].get(next_op_index[client]) else { continue };
         // An invocation that does not match the script's next operation is an extra read that is not part of the
         // script.
         let is_next_scripted_op = event.time.as_millis() >= u128::from(planned_op.at_ms)
-            && (event.node.as_deref() == Some(planned_op.node.as_str()) || may_be_redirected(event))
-            && *event.f == *planned_op.op.f
-            && event.key == planned_op.op.key_value()
-            && event.value == planned_op.op.value();
+            && (event.node.as_deref() == Some(planned_op.node.as_str()) || may_be_redirected(&event))
+            && event.f == planned_op.op.f
+            && *event.key == planned_op.op.key_value()
+            && *event.value == planned_op.op.value();
         if is_next_scripted_op {
             positions_by_event.insert(event.index, (client, next_op_index[client]));
             next_op_index[client] += 1;

@@ -82,7 +82,7 @@ fn space_out(search: &mut Search<'_>) -> Result<(), SimulationError> {
         }
 
         let at_ms = times_ms[index];
-        let responses = search.trial.recording.history.events.iter().filter(|event| event.kind != Kind::Invoke);
+        let responses = search.trial.recording.history.events().filter(|event| event.kind != Kind::Invoke);
         let responses_ms = responses.map(|event| to_millis(event.time)).filter(|ms| *ms <= at_ms);
         let previous_ms = responses_ms.chain(times_ms[..index].iter().copied()).max();
 

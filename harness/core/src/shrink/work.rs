@@ -27,5 +27,5 @@ pub fn run_cost(trial: &Trial) -> u64 {
     COST_PER_RUN
         + tick_count * recording.record.hosts.len() as u64
         + COST_PER_MESSAGE_EVENT * recording.record.messages.len() as u64
-        + COST_PER_HISTORY_EVENT * recording.history.events.len() as u64
+        + COST_PER_HISTORY_EVENT * recording.history.len() as u64
 }

@@ -209,11 +209,13 @@ impl ClientTask {
     /// handle the operation. A refusal, such as "sold out", counts as handled.
     pub async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
         let process_id = self.process_id;
-        let invocation = shared_history::invocation(process_id, node.clone(), op, self.client.invocation_value(op));
-        let invocation_index = self.history_writer.record_client_event(invocation.clone());
+        let key = op.key_value();
+        let argument = self.client.invocation_value(op);
+        let invocation = shared_history::invocation(process_id, node, &op.f, &key, &argument);
+        let invocation_index = self.history_writer.record_client_event(invocation);
 
         let parents = Parents::of_operation(invocation_index as u64);
-        parents.in_scope(|| log_event(process_id, node, &invocation));
+        parents.in_scope(|| log_event(process_id, node, invocation));
         let result = parents.scope(pin!(self.client.invoke(node, op))).await;
 
         // A client that fails over gets its response from another node.
@@ -242,20 +244,19 @@ impl ClientTask {
             Some(error) if !is_refusal(&value) => Err(error.clone()),
             _ => Ok(()),
         };
-        let completion = Event { node: Some(node.clone()), kind, value, error: error.map(Arc::from), ..invocation };
-        parents.in_scope(|| log_event(process_id, node, &completion));
+        let completion = Event { node: Some(node), kind, value: &value, error: error.as_deref(), ..invocation };
+        parents.in_scope(|| log_event(process_id, node, completion));
         self.history_writer.record_client_event(completion);
         status
     }
 }
 
 /// Writes an invocation or a completion to the debug log.
-fn log_event(process_id: u64, node: &str, Event { kind, f, key, value, error, .. }: &Event) {
+fn log_event(process_id: u64, node: &str, Event { kind, f, key, value, error, .. }: Event<'_>) {
     if !tracing::enabled!(tracing::Level::DEBUG) {
         return;
     }
 
-    let error = error.as_deref();
     let kind = format!("{kind:?}").to_lowercase();
     log::with_host(CLIENTS, || tracing::debug!(process = process_id, %node, %key, %value, error, "{kind} {f}"));
 }

@@ -114,7 +114,7 @@ pub fn drive(
         }
     });
     let history = history_writer.take();
-    let last_event_time = history.events.last().map_or(Duration::ZERO, |event| event.time);
+    let last_event_time = history.events().next_back().map_or(Duration::ZERO, |event| event.time);
     let simulated = result.as_ref().copied().unwrap_or(last_event_time);
     Ok(DriveOutcome { history, simulated, panicked: result.err() })
 }
@@ -180,21 +180,23 @@ impl Client {
         call: impl Future<Output = Result<Value, CallError>>,
     ) -> Result<Value, CallError> {
         let history = &self.writer.shared_history;
-        let invocation = shared_history::invocation(self.process_id, host.into(), op, op.value());
-        history.record_client_event(invocation.clone());
+        let key = op.key_value();
+        let argument = op.value();
+        let invocation = shared_history::invocation(self.process_id, host, &op.f, &key, &argument);
+        history.record_client_event(invocation);
 
         let result = call.await;
         let (kind, value) = match outcome(&result, false) {
-            Outcome::Ok(value) => (Kind::Ok, value.clone()),
-            Outcome::Fail => (Kind::Fail, op.value()),
+            Outcome::Ok(value) => (Kind::Ok, value),
+            Outcome::Fail => (Kind::Fail, &argument),
             Outcome::Info => {
                 // The operation may still take effect at any time, so this process ID must not be reused.
                 self.process_id = self.writer.next_process_id();
-                (Kind::Info, op.value())
+                (Kind::Info, &argument)
             }
         };
-        let error = result.as_ref().err().map(|error| error.to_string().into());
-        history.record_client_event(Event { kind, value, error, ..invocation });
+        let error = result.as_ref().err().map(ToString::to_string);
+        history.record_client_event(Event { kind, value, error: error.as_deref(), ..invocation });
         result
     }
 }

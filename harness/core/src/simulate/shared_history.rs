@@ -8,7 +8,6 @@ use std::time::Duration;
 use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
 use netsplit_runtime::net::message_log;
-use netsplit_workloads::Op;
 
 use crate::plan::Plan;
 use crate::recording::Exit;
@@ -26,19 +25,15 @@ pub struct SharedHistory {
     active_faults: Arc<Mutex<BTreeMap<u32, String>>>,
 }
 
-/// Returns the invocation of `op` on `node`. Its index and its time are assigned when it is recorded.
-pub(super) fn invocation(process_id: u64, node: Arc<str>, op: &Op, value: Value) -> Event {
-    Event {
-        index: 0,
-        time: Duration::ZERO,
-        process: Actor::Process(process_id),
-        node: Some(node),
-        kind: Kind::Invoke,
-        f: op.f.as_str().into(),
-        key: op.key_value(),
-        value,
-        error: None,
-    }
+/// Returns an invocation on `node`. Its index and its time are assigned when it is recorded.
+pub(super) fn invocation<'e>(
+    process_id: u64,
+    node: &'e str,
+    f: &'e str,
+    key: &'e Value,
+    value: &'e Value,
+) -> Event<'e> {
+    Event { node: Some(node), key, value, ..Event::new(Actor::Process(process_id), Kind::Invoke, f) }
 }
 
 impl SharedHistory {
@@ -48,14 +43,14 @@ impl SharedHistory {
     }
 
     /// Records a client's invocation or completion at the current time, and returns its index.
-    pub(crate) fn record_client_event(&self, event: Event) -> usize {
+    pub(crate) fn record_client_event(&self, event: Event<'_>) -> usize {
         self.append(Event { time: message_log::now(), ..event })
     }
 
     /// Changes the node of a recorded invocation to the node that completed the operation, after other nodes had
     /// refused it.
-    pub(crate) fn set_invocation_node(&self, invocation_index: usize, node: &Arc<str>) {
-        self.lock().events[invocation_index].node = Some(node.clone());
+    pub(crate) fn set_invocation_node(&self, invocation_index: usize, node: &str) {
+        self.lock().set_node(invocation_index, Some(node));
     }
 
     /// Records the start or the end of a fault, with its target hosts.
@@ -63,11 +58,10 @@ impl SharedHistory {
         let family = step.fault.family();
         let event_name = if is_start { family.to_owned() } else { format!("heal-{family}") };
         let description = step.fault.describe(hosts);
-        self.record_info("nemesis", time, None, &event_name, Value::text(format!("{}: {description}", step.id)));
-        if self.lists_fault_hosts
-            && let Some(event) = self.lock().events.last_mut()
-        {
-            event.key = Value::list(hosts.iter().map(|host| Value::from(host.as_str())));
+        let value = Value::text(format!("{}: {description}", step.id));
+        let index = self.record_info("nemesis", time, None, &event_name, &value);
+        if self.lists_fault_hosts {
+            self.lock().set_key(index, &Value::list(hosts.iter().map(|host| Value::from(host.as_str()))));
         }
         let mut active_faults = self.active_faults.lock().expect("the mutex is not poisoned");
         if is_start {
@@ -89,7 +83,7 @@ impl SharedHistory {
             time,
             Some(node),
             "dead",
-            Value::text(format!("{node} is dead and does not come back")),
+            &Value::text(format!("{node} is dead and does not come back")),
         );
     }
 
@@ -100,38 +94,28 @@ impl SharedHistory {
             time,
             Some(&exit.host),
             EXIT_EVENT,
-            Value::text(format!("{}: {}", exit.host, exit.reason)),
+            &Value::text(format!("{}: {}", exit.host, exit.reason)),
         );
     }
 
     /// Returns the number of processes that have exited on their own since `time`.
     pub fn exit_count_since(&self, time: Duration) -> usize {
-        let is_exit = |event: &&Event| matches!(event.process, Actor::Other(_)) && *event.f == *EXIT_EVENT;
-        self.with_events(|events| events.iter().rev().take_while(|event| event.time >= time).filter(is_exit).count())
+        let is_exit = |event: &Event<'_>| !event.is_client() && event.f == EXIT_EVENT;
+        self.lock().events().rev().take_while(|event| event.time >= time).filter(is_exit).count()
     }
 
     /// Records an event at the current time that belongs to no client, so that consistency checkers ignore it.
-    pub fn record_observation(&self, actor: &str, name: &str, value: Value) {
+    pub fn record_observation(&self, actor: &str, name: &str, value: &Value) {
         self.record_info(actor, message_log::now(), None, name, value);
     }
 
-    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: &str, value: Value) {
-        self.append(Event {
-            index: 0,
-            time,
-            process: Actor::Other(actor.into()),
-            node: node.map(Arc::from),
-            kind: Kind::Info,
-            f: event_name.into(),
-            key: Value::Nil,
-            value,
-            error: None,
-        });
+    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: &str, value: &Value) -> usize {
+        self.append(Event { time, node, value, ..Event::new(Actor::Other(actor), Kind::Info, event_name) })
     }
 
-    /// Calls `inspect` with the events so far.
-    pub fn with_events<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
-        inspect(&self.lock().events)
+    /// Calls `read` with the history so far.
+    pub fn inspect<T>(&self, read: impl FnOnce(&History) -> T) -> T {
+        read(&self.lock())
     }
 
     /// Removes and returns the history.
@@ -139,10 +123,10 @@ impl SharedHistory {
         std::mem::take(&mut self.lock())
     }
 
-    fn append(&self, event: Event) -> usize {
-        let events = &mut self.lock().events;
-        let index = events.len();
-        events.push(Event { index: index as u64, ..event });
+    fn append(&self, event: Event<'_>) -> usize {
+        let mut history = self.lock();
+        let index = history.len();
+        history.push(Event { index: index as u64, ..event });
         index
     }
 

@@ -121,7 +121,7 @@ impl RunState {
             // No node counts as stuck, because the run ended before the final reads could show a recovery.
             Err(termination) => {
                 recording.log.push_str(&termination.to_string());
-                recording.simulated = recording.history.events.last().map_or(Duration::ZERO, |event| event.time);
+                recording.simulated = recording.history.events().next_back().map_or(Duration::ZERO, |event| event.time);
                 recording.panicked = Some(termination);
             }
         }

@@ -26,8 +26,8 @@ pub(super) fn operation_for_message<'s, 'a>(
 ) -> Option<&'s Operation<'a>> {
     let endpoints = [host_name(context, message.from), host_name(context, message.to)];
     context.operations.iter().rev().find(|operation| {
-        let node = operation.invocation.node.as_deref();
-        operation.invocation.time <= message.sent_at && node.is_some_and(|node| endpoints.contains(&node))
+        let node = operation.invocation().node;
+        operation.invocation().time <= message.sent_at && node.is_some_and(|node| endpoints.contains(&node))
     })
 }
 
@@ -37,7 +37,7 @@ pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_reque
     let text_label = |text: &str| (None, text.to_owned());
     match (operation.f(), operation.outcome()) {
         (f @ ("read" | "delete" | "swap"), _) if is_request => text_label(f),
-        _ if is_request => (lesson.written_value(&operation.invocation.value), String::new()),
+        _ if is_request => (lesson.written_value(operation.argument()), String::new()),
         ("read", Outcome::Ok(_)) => match response_values(lesson, operation).as_slice() {
             [] => text_label("nothing"),
             [single_value] => (Some(single_value.value), String::new()),
@@ -60,7 +60,7 @@ fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValu
 pub(super) fn operation_events(lesson: &Lesson, context: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
     let client = client_name(lesson, context, operation.process());
     let node = operation.node();
-    let value = lesson.written_value(&operation.invocation.value).map(|value| lesson.values[value]);
+    let value = lesson.written_value(operation.argument()).map(|value| lesson.values[value]);
     let request_sentence = match (operation.f(), value) {
         ("read", _) => format!("{client} sends a read to {node}: {}?", lesson.read_question),
         ("delete", _) => format!("{client} tells {node} to delete the lunch."),
@@ -68,8 +68,8 @@ pub(super) fn operation_events(lesson: &Lesson, context: &ReportContext<'_>, ope
         (_, Some(value)) => format!("{client} sends a write to {node}: lunch is {value}."),
         (f, None) => format!("{client} asks {node} to {f}."),
     };
-    let request_event = Event::new(to_millis(operation.invocation.time), request_sentence);
-    let Some(completion) = operation.completion else { return vec![request_event] };
+    let request_event = Event::new(to_millis(operation.invocation().time), request_sentence);
+    let Some(completion) = operation.completion() else { return vec![request_event] };
     let request_kind = match operation.f() {
         "swap" => "transaction",
         f @ ("read" | "delete") => f,
@@ -103,7 +103,7 @@ pub(super) fn client_views(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<
 /// Returns the client's view while `operation` is pending and, if it completed, the view that shows its outcome.
 fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, HostView)> {
     let make_view = |role: &str, holds| HostView { role: role.to_owned(), holds, ..HostView::default() };
-    let value = lesson.written_value(&operation.invocation.value);
+    let value = lesson.written_value(operation.argument());
     let value = value.map(|value| StoredValue { value, ..StoredValue::default() }).into_iter().collect();
     let activity = match operation.f() {
         "read" => "reads",
@@ -111,8 +111,8 @@ fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, Host
         "swap" => "swaps two days",
         _ => "writes",
     };
-    let timed_request_view = (to_millis(operation.invocation.time), make_view(activity, value));
-    let Some(completion) = operation.completion else { return vec![timed_request_view] };
+    let timed_request_view = (to_millis(operation.invocation().time), make_view(activity, value));
+    let Some(completion) = operation.completion() else { return vec![timed_request_view] };
     let outcome_view = match (operation.f(), operation.outcome()) {
         ("read", Outcome::Ok(_)) => {
             let values = response_values(lesson, operation);

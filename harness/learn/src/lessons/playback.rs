@@ -74,7 +74,7 @@ impl Playback {
     pub(super) fn new(lesson: &Lesson, context: &ReportContext<'_>) -> Playback {
         let start_ms = lesson.start_ms;
         let completion_times =
-            context.operations.iter().filter_map(|operation| operation.completion.map(|event| event.time));
+            context.operations.iter().filter_map(|operation| operation.completion().map(|event| event.time));
         let end_ms = completion_times.max().map_or(start_ms, to_millis);
         let traces = messages::visible_messages(lesson, context, start_ms, end_ms);
         let mut hosts = nodes::node_views(lesson, context, &traces);

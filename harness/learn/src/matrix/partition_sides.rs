@@ -59,7 +59,7 @@ pub(super) fn by_side(case: &Case, recording: &Recording, operations: &[Operatio
     let min_length = Duration::from_millis(MIN_PARTITION_LATENCIES * max_latency_ms);
     let mut availability = Availability::default();
     for operation in operations {
-        let sent_at = operation.invocation.time;
+        let sent_at = operation.invocation().time;
         let node = operation.node();
         let active = || partitions.iter().filter(|partition| partition.period.contains(&sent_at));
         let Some(healed_at) = active().map(|partition| partition.period.end).min() else { continue };

@@ -113,7 +113,7 @@ fn describe_latest(scenario: &PageState, runs: &[DesignRun], is_solved: bool) ->
         let operations = run.operations();
         let response = operations
             .iter()
-            .rfind(|operation| !run.is_final(operation) && to_millis(operation.invocation.time) >= step.at_ms);
+            .rfind(|operation| !run.is_final(operation) && to_millis(operation.invocation().time) >= step.at_ms);
         let anomalies =
             run.distinct_anomalies().map(|(_, anomaly)| format!("⚠ {}", wording::describe_anomaly(run, anomaly).0));
         let results: Vec<String> = response.map(wording::describe_response).into_iter().chain(anomalies).collect();

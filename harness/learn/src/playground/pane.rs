@@ -120,17 +120,17 @@ fn render_operation(
     operation: &Operation<'_>,
     is_evidence: bool,
 ) -> Html {
-    let invocation = operation.invocation;
+    let invocation = operation.invocation();
     let request = wording::describe_request(operation.f(), &invocation.key, &invocation.value, scenario.is_ping_pong());
     let sent_ms = to_millis(invocation.time);
-    let answered_ms = operation.completion.map_or(sent_ms, |completion| to_millis(completion.time));
+    let answered_ms = operation.completion().map_or(sent_ms, |completion| to_millis(completion.time));
     html! {
         li.evidence[is_evidence] data-sent=(sent_ms) data-answered=(answered_ms) {
             span.number { "#" (operation.index()) } " "
             @if is_evidence { span role="img" aria-label="Part of the anomaly:" { "⚠ " } }
             small { (wording::seconds(sent_ms)) } " " (operation.node()) ": " (request) " "
             b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
-            @if let Some(error) = operation.completion.and_then(|completion| completion.error.as_deref()) {
+            @if let Some(error) = operation.completion().and_then(|completion| completion.error) {
                 " " small.response { "(" (context.failure_reason(error).map_or(error.to_owned(), |(_, reason)| reason.to_string())) ")" }
             }
         }

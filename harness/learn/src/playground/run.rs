@@ -83,7 +83,7 @@ impl DesignRun {
             operations.retain(|operation| !run.is_final(operation));
             operations
         });
-        let responses = operations.filter_map(|operation| Some(to_millis(operation.completion?.time)));
+        let responses = operations.filter_map(|operation| Some(to_millis(operation.completion()?.time)));
         let step_end_ms = last_step.at_ms + if last_step.action == Action::Wait { WAIT_MS - PAUSE_MS } else { 0 };
         (responses.fold(step_end_ms, u64::max) + PAUSE_MS).next_multiple_of(10)
     }
@@ -94,7 +94,7 @@ impl DesignRun {
 
     /// Returns whether an operation is one of the reads that netsplit adds after the steps.
     pub(super) fn is_final(&self, operation: &Operation<'_>) -> bool {
-        to_millis(operation.invocation.time) >= self.trial.case.length_ms
+        to_millis(operation.invocation().time) >= self.trial.case.length_ms
     }
 
     /// Returns the run with the evidence for `anomaly` first. The design's own checkers accept an allowed anomaly, so a
@@ -136,7 +136,7 @@ impl DesignRun {
     /// Returns the history indexes of the operations that show `anomaly`.
     pub(super) fn evidence(&self, anomaly: &Anomaly) -> BTreeSet<u64> {
         let operations = self.operations();
-        let on_key = operations.iter().filter(|operation| Some(&operation.invocation.key) == anomaly.key.as_ref());
+        let on_key = operations.iter().filter(|operation| Some(operation.key()) == anomaly.key.as_ref());
         let groups = self.assessment.anomalies.iter().filter(|group| anomaly::name_of(group.kind) == anomaly.name);
         let offenders = groups.filter_map(|group| group.operations.get(anomaly.key.as_ref()?)).flatten().copied();
         if anomaly.name == DUPLICATE_ALIAS {
@@ -150,11 +150,12 @@ impl DesignRun {
             first_evidence.iter().flat_map(|(_, evidence)| evidence.operations.iter().copied()).collect();
         // One read is enough for a checker, but every read with the same result after the same writes is as wrong.
         let in_evidence = || operations.iter().filter(|operation| indexes.contains(&operation.index()));
-        let last_write = in_evidence().filter(|write| write.f() != "read").filter_map(|write| write.completed_at).max();
+        let last_write =
+            in_evidence().filter(|write| write.f() != "read").filter_map(|write| write.completed_at()).max();
         let wrong_result = in_evidence().rfind(|read| read.f() == "read").map(Operation::outcome);
         let is_wrong = |read: &&Operation<'_>| {
             let repeats_result =
-                last_write.is_some_and(|end| end < read.invoked_at) && Some(read.outcome()) == wrong_result;
+                last_write.is_some_and(|end| end < read.invoked_at()) && Some(read.outcome()) == wrong_result;
             let is_served_read = read.f() == "read" && read.is_ok();
             is_served_read && (repeats_result || anomaly.name == LOST_WRITE && self.is_final(read))
         };
@@ -181,7 +182,8 @@ fn own_stale_read(trial: &Trial, anomaly: &Anomaly) -> Option<Trial> {
     let key = anomaly.key.as_ref()?.to_string();
 
     let mut trial = trial.clone();
-    trial.recording.history.events.retain(|event| to_millis(event.time) < trial.case.length_ms);
+    trial.recording.history =
+        trial.recording.history.events().filter(|event| to_millis(event.time) < trial.case.length_ms).collect();
     trial.results = check_run(&trial.case, &trial.recording);
     put_evidence_first(&mut trial, anomaly);
     let shows_anomaly = trial.results.evidence().next().is_some_and(|(_, evidence)| evidence.key == key);
@@ -199,6 +201,6 @@ fn non_linearizable_keys(trial: &Trial, operations: &[Operation<'_>]) -> BTreeSe
     let results = check_run(&case, &trial.recording);
     let findings = results.evidence().filter(|(checker, _)| tests_safety(checker));
     let rejected: BTreeSet<&String> = findings.map(|(_, evidence)| &evidence.key).collect();
-    let keys = operations.iter().map(|operation| &operation.invocation.key);
+    let keys = operations.iter().map(|operation| operation.key());
     keys.filter(|key| rejected.contains(&key.to_string())).cloned().collect()
 }

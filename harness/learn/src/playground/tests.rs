@@ -1,6 +1,6 @@
 //! Tests the playground without a browser.
 
-use netsplit_checker::{Event, Operation, Outcome};
+use netsplit_checker::{History, Operation, Outcome};
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -51,9 +51,9 @@ fn adding_a_step_never_changes_the_earlier_history_and_the_address_restores_the_
             scenario.steps.push(Step { at_ms: now_ms, action: random_action(&mut rng, &scenario) });
             let restored = PageState::parse(&playground, Query(&fields(&scenario.address("/")))).unwrap();
             assert_eq!(restored.steps, scenario.steps);
-            let past = |runs: &[DesignRun]| -> Vec<Event> {
-                let events = runs.iter().flat_map(|run| &run.trial.recording.history.events);
-                events.filter(|event| to_millis(event.time) < now_ms).cloned().collect()
+            let past = |runs: &[DesignRun]| -> History {
+                let events = runs.iter().flat_map(|run| run.trial.recording.history.events());
+                events.filter(|event| to_millis(event.time) < now_ms).collect()
             };
             let expected = past(&runs);
             runs = DesignRun::all(&playground, &restored).unwrap();
@@ -140,8 +140,7 @@ fn anomalies_and_marks(address: &str) -> (Vec<String>, Vec<String>) {
     let mut operations = run.operations();
     operations.retain(|operation| evidence.contains(&operation.index()));
     assert!(operations.iter().all(|operation| matches!(operation.outcome(), Outcome::Ok(_))), "{address}");
-    let describe =
-        |operation: &Operation<'_>| format!("{} {}", operation.f(), operation.invocation.key).replace('"', "");
+    let describe = |operation: &Operation<'_>| format!("{} {}", operation.f(), operation.key()).replace('"', "");
     (run.anomalies.iter().map(|anomaly| anomaly.name.clone()).collect(), operations.iter().map(describe).collect())
 }
 

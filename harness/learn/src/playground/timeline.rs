@@ -56,9 +56,9 @@ struct UserRequest {
 impl UserRequest {
     fn new(operation: &Operation<'_>) -> Option<UserRequest> {
         Some(UserRequest {
-            node: operation.invocation.node.as_deref()?.to_owned(),
-            sent: to_millis(operation.invocation.time),
-            answered: to_millis(operation.completion?.time),
+            node: operation.invocation().node?.to_owned(),
+            sent: to_millis(operation.invocation().time),
+            answered: to_millis(operation.completion()?.time),
             response: wording::abbreviate_response(operation),
             is_served: operation.is_ok(),
         })
@@ -70,7 +70,7 @@ impl Timeline {
     pub(super) fn new(context: &ReportContext<'_>, faults: &[ActiveFault<'_>], period_ms: &Range<u64>) -> Timeline {
         // The pages come first, so that a page has the same color in both designs.
         let mut values = Values::default();
-        for url in context.operations.iter().map(|operation| &operation.invocation.value).filter_map(Value::as_text) {
+        for url in context.operations.iter().map(|operation| operation.argument()).filter_map(Value::as_text) {
             values.intern(url);
         }
 

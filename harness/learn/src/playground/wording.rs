@@ -105,7 +105,7 @@ pub(super) fn describe_anomaly(run: &DesignRun, anomaly: &Anomaly) -> (String, S
 /// Compares the pings that a node acknowledged with the highest final count.
 fn describe_lost_pings(run: &DesignRun, anomaly: &Anomaly) -> String {
     let mut operations = run.operations();
-    operations.retain(|operation| Some(&operation.invocation.key) == anomaly.key.as_ref());
+    operations.retain(|operation| Some(operation.key()) == anomaly.key.as_ref());
 
     let ping_count = operations.iter().filter(|ping| ping.f() == "add" && is_acknowledged(ping)).count();
     let final_counts = operations.iter().filter(|read| run.is_final(read)).filter_map(|read| read.response()?.as_int());

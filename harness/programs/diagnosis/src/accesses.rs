@@ -34,7 +34,7 @@ impl<'h> Accesses<'h> {
         let mut accesses = Accesses::default();
         let mut new_links = Vec::new();
         for &operation in operations {
-            let (key, request) = (&operation.invocation.key, &operation.invocation.value);
+            let (key, request) = (operation.key(), operation.argument());
             let response = operation.response();
             let access = |key, value| Access { operation, key, value };
             match operation.f() {
@@ -79,7 +79,7 @@ impl<'h> Accesses<'h> {
         let increments = || self.writes.iter().filter(|write| write.value.is_none() && write.key == read.key);
         let count = read.value.and_then(Value::as_int).and_then(|count| usize::try_from(count).ok());
         let is_local = |write: &&Access<'_>| {
-            write.node() == read.node() && Some(write.operation.invoked_at) < read.operation.completed_at
+            write.node() == read.node() && Some(write.operation.invoked_at()) < read.operation.completed_at()
         };
         increments().next().is_some() && count > Some(increments().filter(is_local).count())
     }

@@ -76,7 +76,7 @@ impl Activity {
         let mut actions: BTreeMap<_, _> =
             used_actions.map(|(name, _)| (name.clone(), ActionCounts::default())).collect();
         let mut samples = BTreeMap::new();
-        for event in recording.history.events.iter().filter(|event| event.kind != Kind::Invoke) {
+        for event in recording.history.events().filter(|event| event.kind != Kind::Invoke) {
             let Some((counts, record)) = actions.get_mut(&*event.f).zip(ActionRecord::from_event(event)) else {
                 continue;
             };

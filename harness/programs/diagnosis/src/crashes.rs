@@ -48,8 +48,8 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
     for Exit { at_ms, host, .. } in recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms) {
         let exited_at = Duration::from_millis(*at_ms);
         let has_responded_since = |start_time| {
-            let mut responses = recording.history.events.iter().filter(|event| is_response(event));
-            responses.any(|event| event.node.as_deref() == Some(host) && (start_time..=exited_at).contains(&event.time))
+            let mut responses = recording.history.events().filter(|event| is_response(*event));
+            responses.any(|event| event.node == Some(host) && (start_time..=exited_at).contains(&event.time))
         };
         let had_started = || {
             if let Some(previous_exit_time) = disturbances.last_exit_time(host, exited_at) {
@@ -95,8 +95,7 @@ pub fn crashed_services(case: &Case, recording: &Recording) -> BTreeSet<String> 
 /// Returns whether `node` has a restart policy and has served no request of a client.
 fn is_restarted_worker(case: &Case, recording: &Recording, node: &str) -> bool {
     let service = case.deployment().service(node);
-    let has_served =
-        || recording.history.events.iter().any(|event| event.node.as_deref() == Some(node) && is_response(event));
+    let has_served = || recording.history.events().any(|event| event.node == Some(node) && is_response(event));
     service.is_some_and(|service| service.restart != RestartPolicy::No) && !has_served()
 }
 

@@ -9,7 +9,7 @@ use netsplit_core::untrusted::sanitize;
 
 /// Describes a type of operation that never succeeded, although the other types show that the system works.
 pub(crate) fn find_dead_request(operations: &[Operation<'_>]) -> Option<String> {
-    let succeeded = |operation: &&Operation<'_>| operation.completion.is_some_and(is_success);
+    let succeeded = |operation: &&Operation<'_>| operation.completion().is_some_and(is_success);
     let names: BTreeSet<&str> = operations.iter().map(Operation::f).collect();
     names.into_iter().find_map(|name| {
         let (own, others): (Vec<_>, Vec<_>) = operations.iter().partition(|operation| operation.f() == name);
@@ -17,7 +17,7 @@ pub(crate) fn find_dead_request(operations: &[Operation<'_>]) -> Option<String> 
         if own.len() < MIN_REQUESTS || own.iter().any(succeeded) || !others_work {
             return None;
         }
-        let error = own.iter().find_map(|operation| operation.completion?.error.as_deref()).unwrap_or_default();
+        let error = own.iter().find_map(|operation| operation.completion()?.error).unwrap_or_default();
         Some(format!(
             "none of the {} `{name}` requests succeeded. Check the request. The first error was: {}",
             own.len(),

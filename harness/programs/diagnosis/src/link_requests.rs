@@ -30,8 +30,8 @@ pub(super) fn find_mistake(
 ) -> Option<String> {
     // The config need not explain the response to a quiet request for a deleted link.
     let completions =
-        || operations.iter().filter_map(|operation| operation.completion).filter(|event| !is_quiet(&event.f));
-    let unexplained_response = |completion: &Event| {
+        || operations.iter().filter_map(|operation| operation.completion()).filter(|event| !is_quiet(&event.f));
+    let unexplained_response = |completion: Event<'_>| {
         let details = recording.error_details(completion).filter(|details| details.kind == ErrorKind::Unreadable)?;
         Some(sanitize(&details.reason, MAX_ERROR_CHARS))
     };
@@ -42,8 +42,7 @@ pub(super) fn find_mistake(
     // The final reads may be the first to get the response for a missing link, which would hide a lost write.
     let final_response = || {
         recording.stuck.iter().find_map(|stuck| {
-            let is_read =
-                |completion: &&Event| &*completion.f == "read" && completion.node.as_deref() == Some(&stuck.node);
+            let is_read = |completion: &Event<'_>| completion.f == "read" && completion.node == Some(&stuck.node);
             unexplained_response(completions().rfind(is_read)?)
         })
     };
@@ -79,8 +78,8 @@ fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbanc
     let mut element_count = 0;
     let mut miss_count = 0;
     for operation in operations {
-        let key = &operation.invocation.key;
-        let Some(completion) = operation.completion.filter(|_| operation.is_ok()) else { continue };
+        let key = operation.key();
+        let Some(completion) = operation.completion().filter(|_| operation.is_ok()) else { continue };
         if !disturbances.is_undisturbed_until(completion.time) {
             break;
         }

@@ -29,6 +29,6 @@ impl Logins {
         if self.0.is_empty() {
             return None;
         }
-        self.0.get(&ActionRecord::from_event(operation.invocation)?.number).copied()
+        self.0.get(&ActionRecord::from_event(operation.invocation())?.number).copied()
     }
 }

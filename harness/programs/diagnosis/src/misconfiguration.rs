@@ -77,7 +77,7 @@ pub(super) fn find_oversized_response(
     operations: &[Operation<'_>],
 ) -> Option<String> {
     let (completion, error) = operations.iter().find_map(|operation| {
-        let completion = operation.completion?;
+        let completion = operation.completion()?;
         Some((completion, recording.error_details(completion).filter(|error| error.kind == ErrorKind::Oversized)?))
     })?;
     let reason = format!("a `{}` request received an {}", completion.f, error.reason);
@@ -124,14 +124,14 @@ struct RunAnalysis<'r> {
 impl RunAnalysis<'_> {
     /// Returns when and why a read failed, if its response could not be interpreted.
     fn parse_failure(&self, read: &Access<'_>) -> Option<(Duration, &str)> {
-        let completion = read.operation.completion?;
+        let completion = read.operation.completion()?;
         let error = self.recording.error_details(completion)?;
         matches!(error.kind, ErrorKind::Unreadable | ErrorKind::Oversized).then_some((completion.time, &error.reason))
     }
 
     fn diagnose_failed_writes(&self) -> Option<String> {
         let writes = &self.accesses.writes;
-        let first_completion = writes.first()?.operation.completion?;
+        let first_completion = writes.first()?.operation.completion()?;
         let all_writes_failed = writes.len() >= MIN_WRITES
             && !writes.iter().any(Access::is_ok)
             && self.disturbances.is_undisturbed_until(first_completion.time);
@@ -215,7 +215,7 @@ impl RunAnalysis<'_> {
             // If one node serves all clients, a second node takes over only after a failover. Data lost in a failover
             // is a real finding, so count only reads before the first fault.
             let is_before_faults =
-                |read: &Access<'_>| self.disturbances.is_undisturbed_until(read.operation.invocation.time);
+                |read: &Access<'_>| self.disturbances.is_undisturbed_until(read.operation.invocation().time);
             nothing_replicated
                 && self.has_observable_writes(MIN_WRITES, |write, read| {
                     is_remote_write(write, read) && is_before_faults(read)
@@ -249,7 +249,7 @@ impl RunAnalysis<'_> {
     /// because no fault interfered. Only write-read pairs that match `pair_filter` are considered.
     fn has_observable_writes(&self, min_writes: usize, pair_filter: impl Fn(&Access<'_>, &Access<'_>) -> bool) -> bool {
         let is_observable = |write: &&Access<'_>| {
-            let Some(write_completion) = write.operation.completion.filter(|_| write.is_ok()) else {
+            let Some(write_completion) = write.operation.completion().filter(|_| write.is_ok()) else {
                 return false;
             };
             let is_later_read = |read: &&Access<'_>| {
@@ -258,9 +258,9 @@ impl RunAnalysis<'_> {
                     && write_completion.index < read.operation.index()
                     && pair_filter(write, read)
             };
-            let read = self.accesses.reads.iter().find(is_later_read).and_then(|read| read.operation.completion);
+            let read = self.accesses.reads.iter().find(is_later_read).and_then(|read| read.operation.completion());
             read.is_some_and(|read| {
-                self.disturbances.is_undisturbed_between(write.operation.invocation.time, read.time)
+                self.disturbances.is_undisturbed_between(write.operation.invocation().time, read.time)
             })
         };
         self.accesses.writes.iter().filter(is_observable).nth(min_writes - 1).is_some()

@@ -39,7 +39,7 @@ impl Checker for ObservedUpdates {
         let violation = operations
             .iter()
             .filter(|read| read.index() >= self.settled_from && read.is_ok())
-            .filter(|read| read.f() == "read" && checked_keys.insert(&read.invocation.key))
+            .filter(|read| read.f() == "read" && checked_keys.insert(read.key()))
             .find_map(|final_read| find_lost_update(&operations, final_read));
         violation.map_or(Verdict::VALID, |evidence| Verdict::Invalid(vec![evidence]))
     }
@@ -48,16 +48,16 @@ impl Checker for ObservedUpdates {
 /// Finds an acknowledged update at a node that had already returned the final value.
 fn find_lost_update(operations: &[Operation<'_>], final_read: &Operation<'_>) -> Option<Evidence> {
     let old_value = final_read.response()?;
-    let key = &final_read.invocation.key;
-    let accesses = || operations.iter().filter(|operation| operation.invocation.key == *key);
+    let key = final_read.key();
+    let accesses = || operations.iter().filter(|operation| operation.key() == key);
 
     let mut updates = accesses().filter(|update| {
-        let value = &update.invocation.value;
+        let value = update.argument();
         update.f() == "write" && update.outcome() == Outcome::Ok(value) && precedes(update, final_read)
     });
     let (read, update) = updates.find_map(|update| {
         let mut reads = accesses().filter(|read| read.f() == "read" && read.outcome() == Outcome::Ok(old_value));
-        let read = reads.find(|read| read.invocation.node == update.invocation.node && precedes(read, update))?;
+        let read = reads.find(|read| read.invocation().node == update.invocation().node && precedes(read, update))?;
         Some((read, update))
     })?;
 
@@ -65,9 +65,9 @@ fn find_lost_update(operations: &[Operation<'_>], final_read: &Operation<'_>) ->
         anomaly: "lost-write".into(),
         summary: format!(
             "{} returned {old_value} (#{}) and then acknowledged an update to {} (#{}), but the older value won (#{})",
-            update.invocation.node.as_deref()?,
+            update.invocation().node?,
             read.index(),
-            update.invocation.value,
+            update.argument(),
             update.index(),
             final_read.index()
         ),
@@ -79,13 +79,11 @@ fn find_lost_update(operations: &[Operation<'_>], final_read: &Operation<'_>) ->
 }
 
 fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
-    first.completion.is_some_and(|completion| completion.index < second.index())
+    first.completion().is_some_and(|completion| completion.index < second.index())
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use netsplit_checker::{Actor, Event, Kind};
 
     use super::*;
@@ -106,16 +104,12 @@ mod tests {
             let mut history = History::default();
             for ((node, function, outcome, value), process) in operations.into_iter().zip(0..) {
                 for kind in [Kind::Invoke, outcome] {
-                    history.events.push(Event {
-                        index: history.events.len() as u64,
-                        time: Duration::ZERO,
-                        process: Actor::Process(process),
-                        node: Some(node.into()),
-                        kind,
-                        f: function.into(),
-                        key: "link".into(),
-                        value: value.into(),
-                        error: None,
+                    history.push(Event {
+                        index: history.len() as u64,
+                        node: Some(node),
+                        key: &"link".into(),
+                        value: &value.into(),
+                        ..Event::new(Actor::Process(process), kind, function)
                     });
                 }
             }

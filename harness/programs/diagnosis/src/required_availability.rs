@@ -100,11 +100,11 @@ impl Checker for AvailabilityChecker {
         };
         let mut groups: BTreeMap<(Period, &str, Option<&str>), Vec<&Operation<'_>>> = BTreeMap::new();
         for operation in &operations {
-            let Some((node, completion)) = operation.invocation.node.as_deref().zip(operation.completion) else {
+            let Some((node, completion)) = operation.invocation().node.zip(operation.completion()) else {
                 continue;
             };
             if let Some(period) =
-                self.period_of(node, &(to_millis(operation.invocation.time)..to_millis(completion.time)))
+                self.period_of(node, &(to_millis(operation.invocation().time)..to_millis(completion.time)))
             {
                 for function in [None, Some(operation.f())] {
                     groups.entry((period.clone(), node, function)).or_default().push(operation);
@@ -126,7 +126,7 @@ fn find_violation(
     function: Option<&str>,
     requests: &[&Operation<'_>],
 ) -> Option<Evidence> {
-    let failures: Vec<_> = requests.iter().filter(|request| !request.completion.is_some_and(is_success)).collect();
+    let failures: Vec<_> = requests.iter().filter(|request| !request.completion().is_some_and(is_success)).collect();
     if failures.len() < MIN_FAILURES || failures.len() * 100 <= requests.len() * MAX_FAILED_PERCENT {
         return None;
     }
@@ -138,7 +138,7 @@ fn find_violation(
             if *is_isolation { "isolated" } else { "down" }
         ),
     };
-    let error = failures[0].completion.and_then(|completion| completion.error.as_deref()).unwrap_or_default();
+    let error = failures[0].completion().and_then(|completion| completion.error).unwrap_or_default();
     Some(Evidence {
         anomaly: "unavailable".into(),
         summary: format!(

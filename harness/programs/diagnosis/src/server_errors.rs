@@ -26,8 +26,8 @@ pub const SERVER_ERROR: &str = "server-error";
 
 /// A 5xx response that the config does not list.
 pub(super) struct ServerError<'r> {
-    pub(super) invocation: &'r Event,
-    pub(super) completion: &'r Event,
+    pub(super) invocation: Event<'r>,
+    pub(super) completion: Event<'r>,
     pub(super) status: i64,
     /// The request and the response.
     pub(super) description: String,
@@ -44,8 +44,8 @@ impl ServerError<'_> {
 /// A request that fails sooner than this has not run into a timeout of the application.
 const MIN_TIMEOUT: Duration = Duration::from_millis(500);
 
-fn is_setup(event: &Event) -> bool {
-    [SETUP, CLIENT_SETUP].contains(&&*event.f)
+fn is_setup(event: Event<'_>) -> bool {
+    [SETUP, CLIENT_SETUP].contains(&event.f)
 }
 
 fn find_in_request_table<'r>(recording: &Recording, operations: &[Operation<'r>]) -> Vec<ServerError<'r>> {
@@ -53,12 +53,12 @@ fn find_in_request_table<'r>(recording: &Recording, operations: &[Operation<'r>]
         return Vec::new();
     }
     let errors = operations.iter().filter_map(|operation| {
-        let completion = operation.completion?;
+        let completion = operation.completion()?;
         let details = recording.error_details(completion)?;
         let ErrorKind::ServerError(status) = details.kind else { return None };
         let description =
             sanitize(&format!("{} -> {}", completion.f, details.reason.trim_end()), MAX_DESCRIPTION_CHARS);
-        Some(ServerError { invocation: operation.invocation, completion, status: status.into(), description })
+        Some(ServerError { invocation: operation.invocation(), completion, status: status.into(), description })
     });
     errors.collect()
 }
@@ -76,7 +76,7 @@ fn find_unexplained<'r>(
         return errors;
     }
     let disturbances = Disturbances::from_run(case, recording).without_background_exits(&recording.record);
-    let first_success = recording.history.events.iter().find(|event| event.kind == Kind::Ok && !is_setup(event));
+    let first_success = recording.history.events().find(|event| event.kind == Kind::Ok && !is_setup(*event));
     // A varied thread order can stall a thread for seconds. A timeout is then no bug, and it may cause further errors.
     let slow_errors = errors.iter().filter(|error| {
         error.completion.time >= error.invocation.time + MIN_TIMEOUT

@@ -194,7 +194,7 @@ fn doubts(reasons: impl IntoIterator<Item = String>) -> Vec<Detection> {
 /// Returns a reason if no request to an external server succeeded. Such a run proves nothing, because the server may be
 /// misconfigured.
 pub fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
-    let any_succeeded = recording.history.events.iter().any(is_response);
+    let any_succeeded = recording.history.events().any(is_response);
     let last_stuck_node = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
     Some(format!(
         "no request succeeded. The last request to {} failed: {}. Look for errors in log.txt, then check the \

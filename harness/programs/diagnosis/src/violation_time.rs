@@ -171,7 +171,7 @@ impl Run<'_> {
     fn locate_operation(&self, evidence: &Evidence) -> Option<Location> {
         let last_event = |index: &u64| {
             let operation = self.operation(*index)?;
-            Some(operation.completion.unwrap_or(operation.invocation))
+            Some(operation.completion().unwrap_or(operation.invocation()))
         };
         let last_operation = || evidence.operations.iter().filter_map(last_event).max_by_key(|event| event.index);
         let event = evidence.culprit.as_ref().and_then(last_event).or_else(last_operation)?;
@@ -200,10 +200,10 @@ impl Run<'_> {
     ) -> Vec<(Duration, EarlierEvent)> {
         let indices = evidence.into_iter().flat_map(|evidence| &evidence.operations);
         let mut operations: Vec<_> = indices.filter_map(|index| self.operation(*index)).collect();
-        operations.retain(|operation| operation.invocation.time < time);
+        operations.retain(|operation| operation.invocation().time < time);
         operations.drain(..operations.len().saturating_sub(MAX_EVENTS_OF_A_KIND));
         let acknowledgments = operations.iter().filter_map(|operation| {
-            let completion = operation.completion.filter(|event| event.kind == Kind::Ok && event.time < time)?;
+            let completion = operation.completion().filter(|event| event.kind == Kind::Ok && event.time < time)?;
             let event = EarlierEvent::Acknowledged { index: operation.index(), name: operation.f().to_string() };
             Some((completion.time, event))
         });
@@ -216,7 +216,7 @@ impl Run<'_> {
         let mut faults: Vec<_> = effects.filter(|effect| Duration::from_millis(effect.window_ms.0) <= time).collect();
         faults.sort_by_key(|effect| effect.window_ms);
         // A write is lost to a fault during or after the write. If there is no such fault, the last faults matter most.
-        let first_operation_time = operations.iter().map(|operation| operation.invocation.time).min();
+        let first_operation_time = operations.iter().map(|operation| operation.invocation().time).min();
         let is_later = |end_ms| first_operation_time.is_some_and(|start| Duration::from_millis(end_ms) >= start);
         if faults.iter().any(|effect| is_later(effect.window_ms.1)) {
             faults.retain(|effect| is_later(effect.window_ms.1));

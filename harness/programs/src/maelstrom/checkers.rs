@@ -7,7 +7,7 @@ use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::objects::unique::Unique;
-use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Operation, Value, Verdict};
+use netsplit_checker::{Actor, Cause, Checker, Event, Evidence, History, Kind, Operation, Value, Verdict};
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
@@ -79,9 +79,7 @@ impl Checker for BroadcastChecker {
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let mut history = history.clone();
-        for event in history.events.iter_mut().filter(|event| &*event.f == "broadcast") {
-            event.f = "add".into();
-        }
+        history.rename("broadcast", "add");
         self.0.check_with_findings(&history, findings)
     }
 }
@@ -96,14 +94,14 @@ impl Checker for KafkaChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let mut history = history.clone();
-        for event in history.events.iter_mut().filter(|event| !event.key.is_nil()) {
-            if let Actor::Process(process) = &mut event.process {
-                *process += FINAL_CONSUMER_OFFSET;
-            }
-            event.key = Value::Nil;
-        }
-        Kafka { rebalanced: false }.check(&history)
+        let events = history.events().map(|event| {
+            let process = match event.process {
+                Actor::Process(process) if !event.key.is_nil() => Actor::Process(process + FINAL_CONSUMER_OFFSET),
+                actor => actor,
+            };
+            Event { process, key: &Value::Nil, ..event }
+        });
+        Kafka { rebalanced: false }.check(&events.collect())
     }
 }
 
@@ -146,23 +144,20 @@ impl Checker for SuccessChecker {
         // succeeded.
         let mut request_types: Vec<(&str, u64, bool)> = Vec::new();
         for event in history.client_events() {
-            match request_types.iter_mut().find(|(f, ..)| *f == &*event.f) {
-                Some((.., succeeded)) => *succeeded |= event.kind == Event::Ok,
+            match request_types.iter_mut().find(|(f, ..)| *f == event.f) {
+                Some((.., succeeded)) => *succeeded |= event.kind == Kind::Ok,
                 None => request_types.push((&event.f, event.index, false)),
             }
         }
         let never_successful_types = request_types.iter().filter(|(.., succeeded)| !succeeded);
         // A correct node may reject every compare-and-set.
-        let cas_errors = history.events.iter().filter(|event| &*event.f == "cas" && event.kind != Event::Invoke);
-        let cas_errors: Vec<ErrorKind> =
-            cas_errors.filter_map(|event| Some(self.0.get(event.error.as_deref()?)?.kind)).collect();
+        let cas_errors = history.events().filter(|event| event.f == "cas" && event.kind != Kind::Invoke);
+        let cas_errors: Vec<ErrorKind> = cas_errors.filter_map(|event| Some(self.0.get(event.error?)?.kind)).collect();
         let may_support_cas = cas_errors.len() < MIN_CAS_ERRORS || cas_errors.contains(&ErrorKind::Mismatch);
         let violations =
             never_successful_types.filter(|(f, ..)| *f != "cas" || !may_support_cas).map(|(f, first_index, _)| {
-                let reason = history.events.iter().find(|event| &*event.f == *f && event.kind != Event::Invoke);
-                let reason = reason
-                    .and_then(|event| event.error.as_deref())
-                    .unwrap_or("the run ended before a response arrived");
+                let reason = history.events().find(|event| event.f == *f && event.kind != Kind::Invoke);
+                let reason = reason.and_then(|event| event.error).unwrap_or("the run ended before a response arrived");
                 Evidence {
                     anomaly: "never-answered".into(),
                     summary: format!("no `{f}` request succeeded on any node"),

@@ -38,10 +38,10 @@ fn contains_number(text: &[u8], number: &[u8]) -> bool {
 
 /// Returns steps that show whether the lost element in `evidence` was delivered to the node.
 pub(crate) fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<String>> {
-    let evidence_events = || recording.history.events.iter().filter(|event| evidence.operations.contains(&event.index));
-    let is_write = |event: &&Event| ["add", "broadcast"].contains(&&*event.f);
+    let evidence_events = || recording.history.events().filter(|event| evidence.operations.contains(&event.index));
+    let is_write = |event: &Event<'_>| ["add", "broadcast"].contains(&event.f);
     let write_event = evidence_events().find(is_write)?;
-    let read_event = evidence_events().filter(|event| &*event.f == "read").max_by_key(|event| event.index)?;
+    let read_event = evidence_events().filter(|event| event.f == "read").max_by_key(|event| event.index)?;
     let (element, node) = (written_numbers(&write_event.value).pop()?, read_event.node.as_deref()?);
     let host_name = |index: u16| &*recording.record.hosts[usize::from(index)];
     let messages: Vec<(&Message, &[u8])> = recording.contents.pair_with_prefixes(&recording.record.messages).collect();

@@ -28,15 +28,15 @@ fn replicas_resync_after_a_partition_and_converge() {
     println!("{}", recording.log);
     assert!(recording.stuck.is_empty(), "{:?}", recording.stuck);
     let Plan { finale, finale_nodes, .. } = &case.plan;
-    let final_reads = recording.history.events.iter().rev().filter(|event| event.f.as_ref() == "read");
+    let final_reads = recording.history.events().rev().filter(|event| event.f == "read");
     let final_reads: Vec<_> = final_reads.filter(|event| event.kind == Kind::Ok).take(finale.len() * 3).collect();
     assert_eq!(finale_nodes.len(), 3);
     for op in finale {
-        let mut values = final_reads.iter().filter(|event| event.key == op.key_value()).map(|event| &event.value);
+        let mut values = final_reads.iter().filter(|event| *event.key == op.key_value()).map(|event| event.value);
         let first_value = values.next().unwrap();
         assert!(values.all(|value| value == first_value), "{}: {final_reads:?}", op.key());
     }
-    assert!(final_reads.iter().any(|event| event.value != Value::Nil), "nothing was written: {final_reads:?}");
+    assert!(final_reads.iter().any(|event| *event.value != Value::Nil), "nothing was written: {final_reads:?}");
     let logs = node_logs(&recording);
     assert!(logs.contains("n2: ") && logs.contains("MASTER <-> REPLICA sync"), "no log of Redis");
 }

@@ -68,7 +68,7 @@ impl<'a> ReportContext<'a> {
         let history = &report.recording.history;
         // If the history cannot be paired, the verdict reports that error and the report shows no operations.
         let operations = history.operations().unwrap_or_default();
-        let last_event_time = history.events.iter().map(|event| event.time).max().unwrap_or_default();
+        let last_event_time = history.events().map(|event| event.time).max().unwrap_or_default();
         ReportContext {
             case: report.case,
             recording: report.recording,
@@ -207,7 +207,7 @@ impl<'a> ReportContext<'a> {
     /// Returns the latest time at which `operation` can take effect. This is the end of the run if the operation never
     /// completed or has an unknown outcome.
     pub(crate) fn end_time(&self, operation: &Operation<'_>) -> Duration {
-        match operation.completion {
+        match operation.completion() {
             Some(event) if operation.outcome() != Outcome::Info => event.time,
             _ => self.end,
         }
@@ -216,7 +216,7 @@ impl<'a> ReportContext<'a> {
     /// Returns the acknowledged write that the anomalous operation of `evidence` failed to observe.
     pub(crate) fn missed_write(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
         let other_indices = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
-        other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
+        other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.argument().is_nil())
     }
 
     /// Returns the recorded reason for an error in the history, and the part of the error that it explains.

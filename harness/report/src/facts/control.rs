@@ -121,7 +121,9 @@ impl Control {
             originals.map(|original| (original, find_repetition(context, original, &operations, heal_time))).collect();
 
         // A slower variant needs more time to send the same operations. Its final requests may differ.
-        if pairs.iter().any(|(original, repeated)| repeated.is_none() && original.invocation.time < context.heal_time())
+        if pairs
+            .iter()
+            .any(|(original, repeated)| repeated.is_none() && original.invocation().time < context.heal_time())
         {
             return Control::run(context, with_more_time(context, trial.case)?);
         }
@@ -173,11 +175,11 @@ fn find_repetition<'o, 'h>(
     history: &'o [Operation<'h>],
     heal_time: Duration,
 ) -> Option<&'o Operation<'h>> {
-    let is_final = original.invocation.time >= context.heal_time();
+    let is_final = original.invocation().time >= context.heal_time();
     // After an operation with an unknown outcome, a client continues under a new process ID.
     let client = |operation: &Operation<'_>| operation.process().checked_rem(context.case.scripts.len() as u64);
     let is_same_request = |other: &Operation<'_>, heal_time: Duration| {
-        let [own, request] = [original.invocation, other.invocation];
+        let [own, request] = [original.invocation(), other.invocation()];
         // A final read is retried until it succeeds.
         let has_same_sender =
             if is_final { request.node == own.node && other.is_ok() } else { client(other) == client(original) };

@@ -43,7 +43,7 @@ pub(crate) fn counterexample_operations<'s, 'a>(
 /// Returns the group of lost writes of which `evidence` shows one: a final read that misses the write.
 pub(crate) fn counted_loss<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Anomaly> {
     let read = context.operation(evidence.culprit?)?;
-    if read.invocation.time < context.case.settled_at() {
+    if read.invocation().time < context.case.settled_at() {
         return None;
     }
 

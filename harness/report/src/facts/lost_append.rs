@@ -27,7 +27,7 @@ impl<'h> LostAppend<'h> {
         }
         let cycle: Vec<_> = context.operations_at(&evidence.operations).collect();
         let mut appends = cycle.iter().flat_map(|writer| {
-            let appends = transaction_steps(&writer.invocation.value, "append");
+            let appends = transaction_steps(writer.argument(), "append");
             appends.map(|(key, element)| LostAppend { writer: writer.index(), key, element })
         });
         appends
@@ -36,8 +36,7 @@ impl<'h> LostAppend<'h> {
 
     /// Returns whether `other` is another transaction that reads or appends to the same key.
     fn conflicts_with(&self, other: &Operation<'_>) -> bool {
-        let mut steps =
-            ["r", "append"].into_iter().flat_map(|function| transaction_steps(&other.invocation.value, function));
+        let mut steps = ["r", "append"].into_iter().flat_map(|function| transaction_steps(other.argument(), function));
         other.index() != self.writer && steps.any(|(key, _)| key == self.key)
     }
 
@@ -60,7 +59,7 @@ impl<'h> LostAppend<'h> {
         let write = Write::Value(self.writer, text(self.element));
         match context.miss(evidence).filter(|miss| miss.write == write) {
             Some(miss) => !miss.survives,
-            None => reads().map(|(reader, _)| reader.invocation.time).max() >= Some(context.case.settled_at()),
+            None => reads().map(|(reader, _)| reader.invocation().time).max() >= Some(context.case.settled_at()),
         }
     }
 }

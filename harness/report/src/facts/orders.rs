@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Checker, Event, Evidence, History, Kind, Operation, Outcome, Verdict};
+use netsplit_checker::{Checker, Event, Evidence, Kind, Operation, Outcome, Verdict};
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
@@ -44,10 +44,9 @@ impl OrderChecker {
 
     /// Returns why an order is invalid, or nothing if it is valid. The operation at position `n` has the index `2n`.
     pub(crate) fn check(&self, order: &[&Operation<'_>]) -> Vec<Evidence> {
-        let events =
-            order.iter().flat_map(|operation| [operation.invocation.clone(), successful_completion(operation)]);
+        let events = order.iter().flat_map(|operation| [operation.invocation(), successful_completion(operation)]);
         let renumber = |(index, event)| Event { index, time: Duration::from_millis(index), ..event };
-        match self.0.check(&History { events: (0..).zip(events).map(renumber).collect() }) {
+        match self.0.check(&(0..).zip(events).map(renumber).collect()) {
             Verdict::Invalid(evidence) => evidence,
             _ => Vec::new(),
         }
@@ -101,9 +100,9 @@ fn next_operations<'a, 'h>(operations: &[&'a Operation<'h>], order: &[&Operation
 }
 
 /// Returns the completion of an operation. A write with an unknown outcome takes effect at its place in the order.
-fn successful_completion(operation: &Operation<'_>) -> Event {
-    match operation.completion {
-        Some(completion) if operation.is_ok() => completion.clone(),
-        _ => Event { kind: Kind::Ok, ..operation.invocation.clone() },
+fn successful_completion<'h>(operation: &Operation<'h>) -> Event<'h> {
+    match operation.completion() {
+        Some(completion) if operation.is_ok() => completion,
+        _ => Event { kind: Kind::Ok, ..operation.invocation() },
     }
 }

@@ -11,10 +11,10 @@ use super::counterexample::is_stale_at_every_node;
 /// reported, or a final read at another node.
 pub(crate) fn is_value_held_elsewhere(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let Some(write) = context.missed_write(evidence) else { return false };
-    let (key, value) = (&write.invocation.key, &write.invocation.value);
+    let (key, value) = (write.key(), write.argument());
     let settle_time = context.case.settled_at();
     let final_reads =
-        context.operations.iter().filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key);
+        context.operations.iter().filter(|read| read.invocation().time >= settle_time && read.key() == key);
     let mut final_values = final_reads.filter_map(Operation::response);
     final_values.any(|result| result == value || result.as_list().is_some_and(|elements| elements.contains(value)))
         || context.miss(evidence).is_some_and(|miss| miss.survives)

@@ -203,7 +203,7 @@ fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &
 /// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.
 pub(crate) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let read_response =
-        |index: u64| context.operation(index).filter(|read| read.f() == "read" && read.is_ok())?.completion;
+        |index: u64| context.operation(index).filter(|read| read.f() == "read" && read.is_ok())?.completion();
     evidence.culprit.is_some_and(|culprit| {
         let mut responses = evidence.operations.iter().filter_map(|&index| read_response(index));
         read_response(culprit).is_some_and(|response| response.value.is_nil())

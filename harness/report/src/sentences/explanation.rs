@@ -48,9 +48,9 @@ const MAX_STEPS: usize = 8;
 /// response from n1 at 0.125 s was ok.`
 fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
     let request = truncate(&format_request(operation));
-    let node = operation.invocation.node.as_deref().unwrap_or("the system");
-    let start_time = format_timestamp(operation.invocation.time);
-    let outcome_text = match (operation.outcome(), operation.completion) {
+    let node = operation.invocation().node.unwrap_or("the system");
+    let start_time = format_timestamp(operation.invocation().time);
+    let outcome_text = match (operation.outcome(), operation.completion()) {
         (Outcome::Ok(_), Some(event)) => {
             let response = truncate(format_response(context, operation).as_deref().unwrap_or("ok"));
             format!("The response from {node} at {} was {response}.", format_timestamp(event.time))
@@ -74,7 +74,7 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
 fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>]) -> String {
     // The completion is an upper bound on when an operation took effect only if its outcome is known.
     let precedes = |a: &Operation<'_>, b: &Operation<'_>| {
-        a.completed_at.is_some_and(|end| end < b.invoked_at) && a.outcome() != Outcome::Info
+        a.completed_at().is_some_and(|end| end < b.invoked_at()) && a.outcome() != Outcome::Info
     };
     let predecessors: Vec<_> = operations.iter().filter(|candidate| precedes(candidate, operation)).collect();
     let direct = predecessors.iter().filter(|earlier| !predecessors.iter().any(|later| precedes(earlier, later)));

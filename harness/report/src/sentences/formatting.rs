@@ -52,7 +52,7 @@ pub(super) fn name_operation(operation: &Operation<'_>) -> String {
 
 /// Returns a phrase such as ` at n1`, or nothing if the history does not name the node.
 pub(crate) fn node_suffix(operation: &Operation<'_>) -> String {
-    operation.invocation.node.as_ref().map_or_default(|node| format!(" at {node}"))
+    operation.invocation().node.as_ref().map_or_default(|node| format!(" at {node}"))
 }
 
 /// Returns a reference such as `#4` for each operation.
@@ -131,7 +131,7 @@ pub fn format_list<S: AsRef<str>>(items: &[S]) -> String {
 pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
     match operation.outcome() {
         Outcome::Ok(response) if response.as_refused().is_some() => "ok (rejected)",
-        Outcome::Fail if operation.completion.is_some_and(is_response) => "fail (refused)",
+        Outcome::Fail if operation.completion().is_some_and(is_response) => "fail (refused)",
         _ => outcome_class(operation),
     }
 }
@@ -153,11 +153,11 @@ pub fn format_request(operation: &Operation<'_>) -> String {
 
 /// Formats a request like [`format_request`]. `login` is the number of the client whose login an action uses.
 pub(crate) fn format_request_with_login(operation: &Operation<'_>, login: Option<u32>) -> String {
-    if let Some(record) = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation)) {
+    if let Some(record) = ActionRecord::from_event(operation.completion().unwrap_or(operation.invocation())) {
         let login = login.map_or_default(|client| format!(" (login {client})"));
         return format!("{}{login}: {}", operation.f(), record.display_request());
     }
-    let (function, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);
+    let (function, key, value) = (operation.f(), operation.key(), operation.argument());
     if let Some(steps) = format_steps(value) {
         return format!("{function}: {steps}");
     }
@@ -211,7 +211,7 @@ pub(crate) fn short_exchange(context: &ReportContext<'_>, operation: &Operation<
 
 /// Formats an operation's result or error, with the reason that the run recorded where the text would mislead.
 pub(crate) fn format_response(context: &ReportContext<'_>, operation: &Operation<'_>) -> Option<String> {
-    let completion = operation.completion?;
+    let completion = operation.completion()?;
     let text = completion.error.as_deref().or_else(|| completion.value.as_refused()?.as_text());
 
     match text.and_then(|text| context.failure_reason(text)) {
@@ -225,17 +225,17 @@ pub(crate) fn format_response(context: &ReportContext<'_>, operation: &Operation
 /// Formats an operation's result or error as the history has it. Returns `None` if the response is only an
 /// acknowledgment, or if no error was recorded.
 pub fn format_result(operation: &Operation<'_>) -> Option<String> {
-    if let Some(completion) = operation.completion
+    if let Some(completion) = operation.completion()
         && let Some(record) = ActionRecord::from_event(completion)
     {
         return format_action_response(completion, &record);
     }
     let Some(result) = operation.response() else {
-        return operation.completion?.error.as_deref().map(str::to_owned);
+        return operation.completion()?.error.as_deref().map(str::to_owned);
     };
     match result.as_refused() {
         Some(current) => Some(format!("rejected (current value: {current})")),
-        None if *result == operation.invocation.value && !result.is_nil() => None,
+        None if result == operation.argument() && !result.is_nil() => None,
         None if result.is_nil() && operation.f() != "read" => None,
         None => match result.as_list() {
             Some([token, number, node]) if operation.f() == "act" => {
@@ -251,7 +251,7 @@ pub fn format_result(operation: &Operation<'_>) -> Option<String> {
 }
 
 /// Formats the status and the body of an action's response, or else its error.
-fn format_action_response(completion: &Event, record: &ActionRecord) -> Option<String> {
+fn format_action_response(completion: Event<'_>, record: &ActionRecord) -> Option<String> {
     let response = record.display_response().or_else(|| completion.error.as_deref().map(str::to_owned))?;
     Some(if record.attempts > 1 { format!("{response} (attempt {})", record.attempts) } else { response })
 }

@@ -22,10 +22,9 @@ pub(crate) fn error_line(context: &ReportContext<'_>) -> Option<String> {
 ///
 /// The verdict does not change, because a fault that corrupts the data has the same symptom.
 fn config_hint(context: &ReportContext<'_>, node: &str) -> Option<String> {
-    let mut node_operations =
-        context.operations.iter().filter(|operation| operation.invocation.node.as_deref() == Some(node));
+    let mut node_operations = context.operations.iter().filter(|operation| operation.invocation().node == Some(node));
     let name = node_operations.next_back()?.f();
-    let last_success_time = node_operations.rfind(|operation| operation.is_ok())?.invocation.time;
+    let last_success_time = node_operations.rfind(|operation| operation.is_ok())?.invocation().time;
     let last_heal_time = context.results.effects.iter().map(|effect| Duration::from_millis(effect.window_ms.1)).max();
     let has_ever_succeeded = context.operations.iter().any(|operation| operation.is_ok() && operation.f() == name);
     if !context.case.settings().may_be_misconfigured || has_ever_succeeded || Some(last_success_time) < last_heal_time {

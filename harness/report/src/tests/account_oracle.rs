@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::Actor;
+use netsplit_checker::Event;
 use netsplit_core::judge::check_run;
 use netsplit_runtime::annotations::ProtocolStep;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
@@ -52,14 +52,13 @@ pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Resul
 /// Returns whether the checker that failed also rejects the history of only these operations.
 fn is_illegal_alone(context: &ReportContext<'_>, indexes: &[u64]) -> bool {
     let operations = context.operations.iter().filter(|operation| indexes.contains(&operation.index()));
-    let events = operations.flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
+    let events = operations.flat_map(|operation| [Some(operation.invocation()), operation.completion()]).flatten();
     let kept: BTreeSet<u64> = events.map(|event| event.index).collect();
 
     let mut recording = context.recording.clone();
-    recording.history.events.retain(|event| matches!(event.process, Actor::Other(_)) || kept.contains(&event.index));
-    for (index, event) in (0..).zip(&mut recording.history.events) {
-        event.index = index;
-    }
+    let kept_events =
+        context.recording.history.events().filter(|event| !event.is_client() || kept.contains(&event.index));
+    recording.history = (0..).zip(kept_events).map(|(index, event)| Event { index, ..event }).collect();
     let (checker, _) = context.results.evidence().next().expect("the run is invalid");
     check_run(context.case, &recording).evidence().any(|(own, _)| own == checker)
 }
@@ -79,8 +78,8 @@ fn is_value(text: &str, value: &StoredValue) -> bool {
 impl Oracle<'_, '_> {
     /// Returns the times at which the history says that the nemesis stopped a host.
     fn stops(&self, host: &str) -> impl Iterator<Item = Duration> {
-        let events = self.context.recording.history.events.iter();
-        let stops = events.filter(|event| matches!(&*event.f, "crash" | "power-loss" | "amnesia"));
+        let events = self.context.recording.history.events();
+        let stops = events.filter(|event| matches!(event.f, "crash" | "power-loss" | "amnesia"));
         stops.filter(move |event| event.value.to_string().contains(host)).map(|event| event.time)
     }
 
@@ -142,8 +141,8 @@ impl Oracle<'_, '_> {
             .iter()
             .find(|candidate| candidate.index() == operation)
             .expect("the history has it");
-        let end = operation.completion.map_or(self.context.end, |completion| completion.time);
-        operation.invocation.node.as_deref() == Some(host) && (operation.invocation.time..=end).contains(&at)
+        let end = operation.completion().map_or(self.context.end, |completion| completion.time);
+        operation.invocation().node == Some(host) && (operation.invocation().time..=end).contains(&at)
     }
 
     fn has_entry(&self, host: &str, at: Duration, entry: &Entry) -> bool {
@@ -202,10 +201,9 @@ impl Oracle<'_, '_> {
         let operations = &self.context.operations;
         let own = operations.iter().find(|own| Some(own.index()) == write.operation() && own.is_ok());
         own.is_some_and(|own| {
-            let updates =
-                operations.iter().filter(|other| other.f() == "write" && other.invocation.key == own.invocation.key);
-            updates.filter(|other| own.completed_at < Some(other.invoked_at)).any(|other| {
-                let value = other.invocation.value.to_string().replace('"', "");
+            let updates = operations.iter().filter(|other| other.f() == "write" && other.key() == own.key());
+            updates.filter(|other| own.completed_at() < Some(other.invoked_at())).any(|other| {
+                let value = other.argument().to_string().replace('"', "");
                 self.has_value(&Write::Value(other.index(), value), host, at) == Some(true)
             })
         })
@@ -299,10 +297,9 @@ impl Oracle<'_, '_> {
             FactKind::Decided(text) => {
                 ("decided", storage.decisions.iter().any(|own| is_here(&own.node, own.at) && own.text == *text))
             }
-            FactKind::Stopped("pause") => (
-                "paused",
-                self.context.recording.history.events.iter().any(|event| &*event.f == "pause" && event.time == at),
-            ),
+            FactKind::Stopped("pause") => {
+                ("paused", self.context.recording.history.events().any(|event| event.f == "pause" && event.time == at))
+            }
             FactKind::Stopped(_) => ("stopped", self.stops(host).any(|stop| stop == at)),
             FactKind::Restarted => ("restarted", self.stops(host).any(|stop| stop < until)),
             FactKind::Blocked(_) => {

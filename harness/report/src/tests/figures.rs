@@ -74,8 +74,8 @@ fn draws_an_indeterminate_write_to_the_end_of_the_axis() {
 fn the_diagram_accepts_a_label_that_is_wider_than_the_figure() {
     let mut sample = invalid_run("http://a");
     sample.recording.record = log_with_one_lost_message();
-    for event in &mut sample.recording.history.events {
-        event.f = "action ".repeat(30).into();
+    for position in 0..sample.recording.history.len() {
+        sample.recording.history.set_f(position, &"action ".repeat(30));
     }
     assert!(sample.html().contains("Message diagram"));
 }
@@ -112,8 +112,8 @@ fn run_with_final_reads(responses: [&str; 2]) -> SampleRun {
         events.push((2600 + 100 * process, process, Kind::Ok, "read", response.into()));
     }
     let mut history = build_history(&events);
-    for event in &mut history.events[4..] {
-        event.node = Some("n2".into());
+    for position in 4..history.len() {
+        history.set_node(position, Some("n2"));
     }
     let results = build_results(&history, Overall::Valid, Verdict::VALID);
     let mut sample = SampleRun::new(history, results);
@@ -142,7 +142,7 @@ fn reports_the_convergence_time_or_the_diverging_nodes() {
 #[test]
 fn does_not_claim_convergence_if_only_one_node_was_read() {
     let mut sample = run_with_final_reads(["x", "x"]);
-    sample.recording.history.events.truncate(4);
+    sample.recording.history = sample.recording.history.events().take(4).collect();
     sample.case.plan.finale_nodes = vec!["n1".into()];
     let text = collapse_whitespace(&sample.report().markdown());
     assert!(text.contains("Only n1 was read") && !text.contains("same final values"), "{text}");

@@ -69,18 +69,16 @@ fn sample_plan() -> Plan {
 
 /// Builds a history from `(time in ms, process, kind, function, value)` tuples. Every event is for key `a` on node n1.
 fn build_history(events: &[(u64, u64, Kind, &str, Value)]) -> History {
-    let make_event = |(index, (time_ms, process, kind, f, value)): (usize, &(u64, u64, Kind, &str, Value))| Event {
-        index: index as u64,
+    let key = &Value::from("a");
+    let events = (0..).zip(events).map(|(index, (time_ms, process, kind, f, value))| Event {
+        index,
         time: Duration::from_millis(*time_ms),
-        process: Actor::Process(*process),
-        node: Some("n1".into()),
-        kind: *kind,
-        f: (*f).into(),
-        key: Value::from("a"),
-        value: value.clone(),
-        error: None,
-    };
-    History { events: events.iter().enumerate().map(make_event).collect() }
+        node: Some("n1"),
+        key,
+        value,
+        ..Event::new(Actor::Process(*process), *kind, f)
+    });
+    events.collect()
 }
 
 /// Returns a history with a write of `url`, a write with an unknown outcome, and a read that misses the first write.

@@ -60,7 +60,7 @@ fn mentioned_operations<'a>(context: &ReportContext<'a>, text: &str) -> Vec<Oper
             && let Some(rest) = rest.strip_prefix(" at n")
         {
             let node = format!("n{}", rest.chars().take_while(char::is_ascii_digit).collect::<String>());
-            assert_eq!(operation.invocation.node.as_deref(), Some(node.as_str()), "#{index}: {text}");
+            assert_eq!(operation.invocation().node, Some(node.as_str()), "#{index}: {text}");
         }
         operations.push(operation);
     }
@@ -70,7 +70,7 @@ fn mentioned_operations<'a>(context: &ReportContext<'a>, text: &str) -> Vec<Oper
 /// Checks that every quoted value is part of a request or response that the text mentions.
 fn check_values(mentioned_ops: &[Operation<'_>], text: &str) {
     let events =
-        mentioned_ops.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
+        mentioned_ops.iter().flat_map(|operation| [Some(operation.invocation()), operation.completion()]).flatten();
     let recorded_events: Vec<String> = events.map(|event| format!("{} {}", event.key, event.value)).collect();
     for quoted_value in text.split('"').skip(1).step_by(2).map(|value| format!("\"{value}\"")) {
         let is_word_of = |event: &str| {
@@ -94,7 +94,8 @@ fn check_sentence(context: &ReportContext<'_>, mentioned_ops: &[Operation<'_>], 
     let [unit, amount] = prefix.rsplit(' ').take(2).collect::<Vec<_>>()[..] else { panic!("no time: {sentence}") };
     let amount: f64 = amount.parse().expect("the time is a number");
     let (stated_secs, tolerance_secs) = if unit == "s" { (amount, 0.0501) } else { (amount / 1000.0, 0.001) };
-    let mut gaps = mentioned_ops.iter().filter_map(|other| subject.invocation.time.checked_sub(other.completion?.time));
+    let mut gaps =
+        mentioned_ops.iter().filter_map(|other| subject.invocation().time.checked_sub(other.completion()?.time));
     assert!(gaps.any(|gap| (gap.as_secs_f64() - stated_secs).abs() < tolerance_secs), "{sentence}");
 }
 

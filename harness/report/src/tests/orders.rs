@@ -22,9 +22,9 @@ fn explains_why_each_order_is_invalid() {
 #[test]
 fn omits_the_orders_section_if_a_valid_order_exists() {
     let mut sample = invalid_run("http://a");
-    let read =
-        sample.recording.history.events.iter_mut().find(|event| event.f.as_ref() == "read" && event.kind == Kind::Ok);
-    read.expect("the history has a read").value = Value::from("http://a");
+    let history = &mut sample.recording.history;
+    let read = history.events().position(|event| event.f == "read" && event.kind == Kind::Ok);
+    history.set_value(read.expect("the history has a read"), &Value::from("http://a"));
     assert!(!sample.html().contains("<h3 id=\"orders\""), "the evidence belongs to a different history");
 }
 
@@ -54,10 +54,10 @@ fn is_legal(order: &[&Operation<'_>]) -> bool {
     let mut value = &Value::Nil;
     order.iter().enumerate().all(|(position, operation)| {
         if operation.f() == "write" {
-            value = &operation.invocation.value;
+            value = operation.argument();
         }
-        let is_early = order[..position].iter().any(|earlier| operation.completed_at < Some(earlier.invoked_at));
-        !is_early && operation.completion.is_some_and(|response| response.value == *value)
+        let is_early = order[..position].iter().any(|earlier| operation.completed_at() < Some(earlier.invoked_at()));
+        !is_early && operation.completion().is_some_and(|response| response.value == value)
     })
 }
 
@@ -66,7 +66,7 @@ fn longest_length<'a, 'h>(operations: &[&'a Operation<'h>], order: &[&'a Operati
     let is_placed = |operation: &Operation<'_>| order.iter().any(|placed| placed.index() == operation.index());
     let is_ready = |next: &&&Operation<'_>| {
         !is_placed(next)
-            && operations.iter().all(|other| is_placed(other) || other.completed_at > Some(next.invoked_at))
+            && operations.iter().all(|other| is_placed(other) || other.completed_at() > Some(next.invoked_at()))
     };
     let longer_orders = operations.iter().filter(is_ready).map(|next| [order, &[*next]].concat());
     let lengths = longer_orders.filter(|longer| is_legal(longer)).map(|longer| longest_length(operations, &longer));

@@ -43,7 +43,7 @@ fn seed_count() -> u64 {
 fn check_faults(context: &ReportContext<'_>, checked_kinds: &mut BTreeSet<&str>) {
     let (message_log, tick) = (&context.recording.record, Duration::from_millis(context.case.tick_ms));
     let nemesis_events: Vec<_> =
-        context.recording.history.events.iter().filter(|entry| matches!(entry.process, Actor::Other(_))).collect();
+        context.recording.history.events().filter(|entry| matches!(entry.process, Actor::Other(_))).collect();
     for (fault, step) in context.faults().zip(&context.case.schedule).filter(|(fault, _)| fault.is_effective) {
         assert!(nemesis_events.iter().any(|event| event.time.abs_diff(fault.start_time) <= tick), "{}", fault.clause);
         let is_mentioned = |host: &str| fault.clause.split([' ', ',', '(', ')']).any(|word| word == host);

@@ -27,8 +27,7 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
     ];
     events.sort_by_key(|event| event.0);
     let history = build_history(&events);
-    let operations =
-        history.events.iter().filter(|event| event.kind == Kind::Invoke).map(|event| event.index).collect();
+    let operations = history.events().filter(|event| event.kind == Kind::Invoke).map(|event| event.index).collect();
     let evidence = Evidence { operations, culprit: Some(4), legal: vec!["\"new\"".into()], ..stale_read_evidence("a") };
     let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
     let mut sample = SampleRun::new(history, results);
@@ -57,8 +56,8 @@ fn a_stale_read_is_blamed_on_a_partition_only_if_the_partition_spans_the_read() 
         let mut sample = stale_read_after_two_writes(130);
         let etcd = BUILT_IN_CLUSTERS.iter().find(|server| server.name == "etcd").unwrap();
         sample.case.plan.cluster = Some(etcd.cluster());
-        for event in &mut sample.recording.history.events[4..] {
-            event.node = Some("n2".into());
+        for position in 4..sample.recording.history.len() {
+            sample.recording.history.set_node(position, Some("n2"));
         }
         let fault = Fault::Cut { sides: vec![vec!["n1".into()], vec!["n2".into()]], kind: CutKind::Drop };
         sample.case.plan.schedule = vec![Step { id: 1, at_ms: 125, lasts_ms: end_ms - 125, mid_sync: false, fault }];

@@ -51,10 +51,9 @@ fn run_with_every_figure(url: &str) -> SampleRun {
     let mut sample = invalid_run(url);
     sample.recording.record = figures::log_with_one_lost_message();
     sample.recording.record.hosts = vec![url.into(), "n1".into()];
-    for event in &mut sample.recording.history.events {
-        event.node = Some(url.into());
-        event.time += Duration::from_secs(2);
-    }
+    let events = sample.recording.history.events();
+    sample.recording.history =
+        events.map(|event| Event { node: Some(url), time: event.time + Duration::from_secs(2), ..event }).collect();
     let hosts = vec![netsplit_nemesis::Target::Host(url.into())];
     let fault = Fault::Skew { hosts, clock: netsplit_nemesis::Skew::Jump(40) };
     sample.case.plan.schedule = vec![Step { id: 0, at_ms: 100, lasts_ms: 500, mid_sync: false, fault }];

@@ -55,10 +55,10 @@ fn every_image_survives_a_kill_a_stop_and_a_power_loss() {
         run_expecting_exit(0, &mut project.netsplit(arguments));
         let history =
             netsplit_checker::formats::read(project.read("results/runs/latest/history.jsonl").as_bytes(), None);
-        let mut writes = history.unwrap().history.events;
-        writes.retain(|event| &*event.f == "add" && event.kind == netsplit_checker::Kind::Ok);
+        let history = history.unwrap().history;
+        let writes = history.events().filter(|event| event.f == "add" && event.kind == netsplit_checker::Kind::Ok);
         for seconds in [80..82, 83..94, 95..106, 107..126] {
-            assert!(writes.iter().any(|write| seconds.contains(&write.time.as_secs())), "{image} in {seconds:?}");
+            assert!(writes.clone().any(|write| seconds.contains(&write.time.as_secs())), "{image} in {seconds:?}");
         }
     }
 }

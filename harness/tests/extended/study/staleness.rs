@@ -99,16 +99,16 @@ fn aged_reads(history: &History) -> Vec<(f64, bool)> {
     let operations = history.operations().expect("the history is well formed");
     let mut writes_by_key = BTreeMap::<_, Vec<_>>::new();
     for write in operations.iter().filter(|operation| operation.f() == "write") {
-        writes_by_key.entry(&write.invocation.key).or_default().push(write);
+        writes_by_key.entry(write.key()).or_default().push(write);
     }
     let reads = operations.iter().filter(|operation| operation.f() == "read");
     reads
         .filter_map(|read| {
             let Outcome::Ok(value) = read.outcome() else { return None };
-            let writes = writes_by_key.get(&read.invocation.key)?;
-            let last = writes.iter().rposition(|write| write.completed_at < Some(read.invoked_at))?;
-            let age = read.invocation.time.checked_sub(writes[last].completion?.time)?;
-            let is_fresh = writes[last..].iter().any(|write| write.invocation.value == *value);
+            let writes = writes_by_key.get(read.key())?;
+            let last = writes.iter().rposition(|write| write.completed_at() < Some(read.invoked_at()))?;
+            let age = read.invocation().time.checked_sub(writes[last].completion()?.time)?;
+            let is_fresh = writes[last..].iter().any(|write| write.argument() == value);
             Some(((age.as_secs_f64() * 1e6).round() / 1000.0, !is_fresh))
         })
         .collect()

@@ -119,7 +119,7 @@ pub(super) fn find(Run { contract, facts, .. }: &Run<'_>, own_verdict: Overall) 
         let basis = if reason.is_some() { Basis::NotGuaranteed } else { basis_of(kind, contract, own_verdict) };
         let group = Anomaly::entry(&mut anomalies, kind, basis, reason);
         group.count += 1;
-        let indexes = group.operations.entry(offenders[0].invocation.key.clone()).or_default();
+        let indexes = group.operations.entry(offenders[0].key().clone()).or_default();
         indexes.extend(offenders.iter().map(Operation::index));
     };
 

@@ -26,35 +26,38 @@ const LATE: &str = "no response after a fault could have shown a violation";
 fn parse(text: &str) -> (History, Option<u64>) {
     let mut history = History::default();
     let mut final_from = None;
+    let text = text.replace('|', ",|,");
     let mut open = Vec::new();
 
-    for (process, step) in (0..).zip(text.replace('|', ",|,").split(',').map(str::trim)) {
+    for (process, step) in (0..).zip(text.split(',').map(str::trim)) {
         let words: Vec<&str> = step.trim_end_matches(['?', '&']).split_whitespace().collect();
-        let event = |process, kind, key, value| {
-            let (f, node) = words[0].split_once('@').map_or((words[0], None), |(f, node)| (f, Some(node.into())));
-            Event { index: 0, time: Duration::ZERO, process, node, kind, f: f.into(), key, value, error: None }
-        };
-
         match words[..] {
             [] => {}
-            ["|"] => final_from = Some(history.events.len() as u64),
-            [_] => history.events.push(event(Actor::Other("nemesis".into()), Kind::Info, Value::Nil, Value::Nil)),
+            ["|"] => final_from = Some(history.len() as u64),
+            [name] => push(&mut history, Actor::Other("nemesis"), Kind::Info, name, &Value::Nil, &Value::Nil),
             [f, key, value] => {
                 let value = value.parse().map_or(Value::Nil, Value::Int);
                 let argument = if f.starts_with("read") { Value::Nil } else { value.clone() };
                 let outcome = if step.ends_with('?') { Kind::Info } else { Kind::Ok };
-                history.events.push(event(Actor::Process(process), Kind::Invoke, key.into(), argument));
-                open.push(event(Actor::Process(process), outcome, key.into(), value));
+                push(&mut history, Actor::Process(process), Kind::Invoke, f, &key.into(), &argument);
+                open.push((process, outcome, f, key, value));
                 if !step.ends_with('&') {
-                    history.events.append(&mut open);
+                    for (process, outcome, f, key, value) in open.drain(..) {
+                        push(&mut history, Actor::Process(process), outcome, f, &key.into(), &value);
+                    }
                 }
             }
             _ => panic!("unknown step: {step}"),
         }
     }
 
-    (0..).zip(&mut history.events).for_each(|(index, event)| event.index = index);
     (history, final_from)
+}
+
+/// Appends an event whose name is `f` or `f@node`.
+fn push(history: &mut History, process: Actor<'_>, kind: Kind, name: &str, key: &Value, value: &Value) {
+    let (f, node) = name.split_once('@').map_or((name, None), |(f, node)| (f, Some(node)));
+    history.push(Event { index: history.len() as u64, node, key, value, ..Event::new(process, kind, f) });
 }
 
 /// The inputs of [`decide`] that are not in the history.

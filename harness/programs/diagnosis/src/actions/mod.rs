@@ -27,8 +27,8 @@ const MAX_OPEN_ACTIONS: usize = 3;
 
 /// A completed action.
 struct Completion<'r> {
-    invocation: &'r Event,
-    event: &'r Event,
+    invocation: Event<'r>,
+    event: Event<'r>,
     record: ActionRecord,
     /// Whether the action completed before the first fault began and before any program exited.
     is_undisturbed: bool,
@@ -97,7 +97,7 @@ impl<'r> ActionOutcomes<'r> {
         let disturbances = case.runs_actions().then(|| Disturbances::from_run(case, recording))?;
         let mut completions: BTreeMap<&str, Vec<Completion<'_>>> = BTreeMap::new();
         let mut pairs: Vec<_> =
-            operations.iter().filter_map(|operation| Some((operation.invocation, operation.completion?))).collect();
+            operations.iter().filter_map(|operation| Some((operation.invocation(), operation.completion()?))).collect();
         pairs.sort_by_key(|(_, completion)| completion.index);
         for (invocation, event) in pairs {
             if let Some(record) = ActionRecord::from_event(event) {
@@ -276,13 +276,13 @@ pub(super) fn add_open_actions(result: &mut CheckerResult, crash: &NodeFailure, 
     let Verdict::Invalid(evidence) = &mut result.verdict else { return };
     let mut operations = Vec::from_iter(operations);
     operations.retain(|operation| {
-        operation.invocation.node.as_deref() == Some(crash.node.as_str())
-            && operation.invocation.time < crash.at
-            && operation.completion.is_none_or(|completion| completion.time >= crash.at)
+        operation.invocation().node == Some(crash.node.as_str())
+            && operation.invocation().time < crash.at
+            && operation.completion().is_none_or(|completion| completion.time >= crash.at)
     });
     let latest_operations = operations.iter().skip(operations.len().saturating_sub(MAX_OPEN_ACTIONS));
     let steps = latest_operations.filter_map(|operation| {
-        let record = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation))?;
+        let record = ActionRecord::from_event(operation.completion().unwrap_or(operation.invocation()))?;
         let request = sanitize(&record.display_request(), MAX_DESCRIPTION_CHARS);
         Some(format!("Action #{} was in progress. {}: {request}", operation.index(), operation.f()))
     });

@@ -32,7 +32,7 @@ pub(super) fn find(operations: &[Operation<'_>], logins: &Logins, violation: &Ch
     }
     let requests: Vec<(&Operation<'_>, String, Option<u32>)> = operations
         .iter()
-        .filter(|operation| operation.invocation.time <= violation.at)
+        .filter(|operation| operation.invocation().time <= violation.at)
         .map(|operation| (operation, searchable_text(operation), logins.find(operation)))
         .collect();
     let mentioning = |value: &str| -> Vec<&Operation<'_>> {
@@ -72,10 +72,10 @@ pub fn request_mentions(operation: &Operation<'_>, value: &str) -> bool {
 
 /// Returns the parts of an operation that can name a row.
 fn searchable_text(operation: &Operation<'_>) -> String {
-    let Some(invocation) = ActionRecord::from_event(operation.invocation) else {
-        return format!("{} {}", operation.invocation.key, operation.invocation.value);
+    let Some(invocation) = ActionRecord::from_event(operation.invocation()) else {
+        return format!("{} {}", operation.key(), operation.argument());
     };
-    let completion = operation.completion.and_then(ActionRecord::from_event);
+    let completion = operation.completion().and_then(ActionRecord::from_event);
     let mut parts = Vec::new();
     for record in std::iter::once(invocation).chain(completion) {
         parts.extend(record.values.values().chain(record.captured.values()).map(ToString::to_string));

@@ -38,7 +38,7 @@ pub struct Attempt {
 /// Returns the requests whose results show whether the system works, in the order in which they started.
 pub fn find_attempts(history: &History, operations: &[Operation<'_>], client_count: usize) -> Vec<Attempt> {
     let recorded_attempts = operations.iter().filter_map(|operation| {
-        let (invocation, completion) = (operation.invocation, operation.completion?);
+        let (invocation, completion) = (operation.invocation(), operation.completion()?);
         let is_conditional = (CONDITIONAL_OPERATIONS.contains(&operation.f()) || is_quiet(operation.f()))
             && ActionRecord::from_event(invocation).is_none();
         (!is_conditional).then(|| Attempt {

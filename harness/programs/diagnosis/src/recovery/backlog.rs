@@ -50,7 +50,7 @@ impl Backlog {
     /// Measures the backlog from the operations that completed by `time`.
     pub fn at(operations: &[Operation<'_>], time: Duration) -> Backlog {
         let mut operations = Vec::from_iter(operations);
-        operations.retain(|operation| operation.completion.is_some_and(|completion| completion.time <= time));
+        operations.retain(|operation| operation.completion().is_some_and(|completion| completion.time <= time));
         let (mut backlog, mut done_jobs) = (Backlog::default(), BTreeSet::<&Value>::new());
         for operation in operations.iter().filter(|operation| matches!(operation.f(), "read" | "dequeue" | "drain")) {
             if let Some(value) = operation.response() {
@@ -62,11 +62,11 @@ impl Backlog {
             |operation: &&Operation<'_>| operation.is_ok() && matches!(operation.f(), "add" | "enqueue");
         for job in operations.into_iter().filter(is_accepted_job) {
             backlog.accepted += 1;
-            if done_jobs.contains(&job.invocation.value) {
+            if done_jobs.contains(job.argument()) {
                 backlog.newest_missing.clear();
             } else {
                 backlog.missing += 1;
-                backlog.newest_missing.push((job.index(), job.invocation.time));
+                backlog.newest_missing.push((job.index(), job.invocation().time));
             }
         }
         backlog
@@ -91,7 +91,7 @@ pub(super) fn find_stall_between_faults(
     min_time: Duration,
 ) -> Option<(Backlog, Duration)> {
     let mut reads = operations.iter().filter_map(|operation| {
-        let (start, end) = (operation.invocation.time, operation.completion?.time);
+        let (start, end) = (operation.invocation().time, operation.completion()?.time);
         let is_read = operation.f() == "read" && matches!(operation.response(), Some(Value::List(_)));
         (is_read && period.contains(start) && period.contains(end)).then_some((start, end))
     });

@@ -29,11 +29,11 @@ fn allowed_loss(plan: &Plan, chosen: Option<Model>) -> Option<Duration> {
     plan.recovery_settings()?.max_data_loss.filter(|_| !matches!(chosen, Some(Model::LINEARIZABLE | Model::Durable)))
 }
 
-/// Returns the indices of the completions in `events` that [`relax_history`] changes, in ascending order.
-pub fn excused_completions(plan: &Plan, events: &[Event]) -> Vec<u64> {
+/// Returns the indices of the completions in `history` that [`relax_history`] changes, in ascending order.
+pub fn excused_completions(plan: &Plan, history: &History) -> Vec<u64> {
     let Some(max_loss) = allowed_loss(plan, plan.model()) else { return Vec::new() };
-    let relaxed_history = forget_recent_operations(&History { events: events.to_vec() }, max_loss, &data_stores(plan));
-    let pairs = events.iter().zip(&relaxed_history.events);
+    let relaxed_history = forget_recent_operations(history, max_loss, &data_stores(plan));
+    let pairs = history.events().zip(relaxed_history.events());
     pairs.filter(|(original, relaxed)| original.kind != relaxed.kind).map(|(original, _)| original.index).collect()
 }
 
@@ -62,7 +62,7 @@ fn may_hold_data(path: &str) -> bool {
 }
 
 /// Returns whether `event` is a fault of one of `stores`. An event that lists no hosts may affect any host.
-fn affects_store(event: &Event, stores: &[&str]) -> bool {
+fn affects_store(event: Event<'_>, stores: &[&str]) -> bool {
     let is_store = |host: &Value| host.as_text().is_some_and(|host| stores.contains(&host));
     matches!(event.process, Actor::Other(_)) && event.key.as_list().is_none_or(|hosts| hosts.iter().any(is_store))
 }
@@ -71,7 +71,7 @@ fn affects_store(event: &Event, stores: &[&str]) -> bool {
 fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
     let mut pauses: Vec<Range<Duration>> = Vec::new();
     let mut active_count = 0_usize;
-    for event in history.events.iter().filter(|event| affects_store(event, stores)) {
+    for event in history.events().filter(|event| affects_store(*event, stores)) {
         if Family::from_name(&event.f) == Some(Family::Pause) {
             active_count += 1;
             pauses.extend((active_count == 1).then_some(event.time..Duration::MAX));
@@ -84,7 +84,7 @@ fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
 }
 
 /// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data.
-fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
+fn is_abrupt_stop(event: Event<'_>, stores: &[&str]) -> bool {
     matches!(
         Family::from_name(&event.f),
         Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
@@ -93,36 +93,32 @@ fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
 
 fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&str]) -> History {
     let stop_times: Vec<Duration> =
-        history.events.iter().filter(|event| is_abrupt_stop(event, stores)).map(|event| event.time).collect();
+        history.events().filter(|event| is_abrupt_stop(*event, stores)).map(|event| event.time).collect();
     let pauses = find_pauses(history, stores);
     let running_time = |from: Duration, to: Duration| {
         let paused_time: Duration =
             pauses.iter().map(|pause| pause.end.min(to).saturating_sub(pause.start.max(from))).sum();
         to.saturating_sub(from).saturating_sub(paused_time)
     };
-    let mut relaxed_history = history.clone();
+    let mut events: Vec<Event<'_>> = history.events().collect();
     let operations = history.operations().unwrap_or_default();
     // A process cannot continue after an unknown outcome, so each affected operation gets a process of its own.
     let mut next_process = operations.iter().map(|operation| operation.process() + 1).max().unwrap_or_default();
     for operation in operations.iter().filter(|operation| operation.is_ok()) {
-        let (invocation, Some(completion)) = (operation.invocation, operation.completion) else { continue };
+        let Some(completed_at) = operation.completed_at() else { continue };
+        let invocation = operation.invocation();
+        let completion = history.event(completed_at);
         let next_stop = stop_times.get(stop_times.partition_point(|time| *time < invocation.time));
         if next_stop.is_none_or(|stop_time| running_time(completion.time, *stop_time) > max_loss) {
             continue;
         }
         let process = Actor::Process(next_process);
         next_process += 1;
-        let position = |event: &Event| history.events.partition_point(|other| other.index < event.index);
-        relaxed_history.events[position(invocation)].process = process.clone();
-        relaxed_history.events[position(completion)] = Event {
-            process,
-            kind: Kind::Info,
-            value: invocation.value.clone(),
-            error: Some(EXCUSE.into()),
-            ..completion.clone()
-        };
+        events[operation.invoked_at()].process = process;
+        events[completed_at] =
+            Event { process, kind: Kind::Info, value: invocation.value, error: Some(EXCUSE), ..completion };
     }
-    relaxed_history
+    events.into_iter().collect()
 }
 
 #[cfg(test)]
@@ -146,9 +142,9 @@ mod tests {
             let mut script = Script::default();
             script.add(1);
             script.note("nemesis", 1500, "crash", Value::Nil);
-            script.history.events[2].key = Value::list([Value::from(host)]);
+            script.history.set_key(2, &Value::list([Value::from(host)]));
             assert_eq!(
-                forget_recent_operations(&script.history, Duration::from_secs(5), &["db"]).events[1].kind,
+                forget_recent_operations(&script.history, Duration::from_secs(5), &["db"]).event(1).kind,
                 expected
             );
         }
@@ -162,7 +158,7 @@ mod tests {
             script.note("nemesis", 2000, "pause", Value::Nil);
             script.note("nemesis", paused_until_ms, "heal-pause", Value::Nil);
             script.note("nemesis", 7000, "crash", Value::Nil);
-            assert_eq!(forget_recent_operations(&script.history, Duration::from_secs(3), &[]).events[1].kind, expected);
+            assert_eq!(forget_recent_operations(&script.history, Duration::from_secs(3), &[]).event(1).kind, expected);
         }
     }
 

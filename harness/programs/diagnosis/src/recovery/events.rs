@@ -71,7 +71,7 @@ impl RecoveryEvent {
     /// Adds the event to `history` at the current time.
     pub fn record(&self, history: &SharedHistory) {
         let (name, value) = self.to_fields();
-        history.record_observation(RECOVERY_ACTOR, name, value);
+        history.record_observation(RECOVERY_ACTOR, name, &value);
     }
 
     /// Returns the `f` and the `value` of the history event.
@@ -108,12 +108,12 @@ impl RecoveryEvent {
     }
 
     /// Returns the recovery events in `history`, each with its history event.
-    pub(crate) fn find_all(history: &History) -> impl Iterator<Item = (&Event, RecoveryEvent)> {
-        history.events.iter().filter_map(|event| Some((event, RecoveryEvent::from_event(event)?)))
+    pub(crate) fn find_all(history: &History) -> impl Iterator<Item = (Event<'_>, RecoveryEvent)> {
+        history.other_events().filter_map(|(_, event)| Some((event, RecoveryEvent::from_event(event)?)))
     }
 
-    fn from_event(event: &Event) -> Option<RecoveryEvent> {
-        if !matches!(&event.process, Actor::Other(actor) if **actor == *RECOVERY_ACTOR) {
+    fn from_event(event: Event<'_>) -> Option<RecoveryEvent> {
+        if event.process != Actor::Other(RECOVERY_ACTOR) {
             return None;
         }
         let field = |name: &str| event.value.as_map()?.get(&Value::from(name));

@@ -313,9 +313,9 @@ impl<'r> RecoveryAnalysis<'r> {
     fn find_low_success_rate(&self) -> Option<Problem> {
         let bound = self.settings.min_success_rate?;
         let main_phase = self.plan.main_phase();
-        let operations = self.operations.iter().filter(|operation| main_phase.contains(&operation.invocation.time));
+        let operations = self.operations.iter().filter(|operation| main_phase.contains(&operation.invocation().time));
         let total = operations.clone().count();
-        let succeeded = operations.filter(|operation| operation.completion.is_some_and(is_success)).count();
+        let succeeded = operations.filter(|operation| operation.completion().is_some_and(is_success)).count();
         (total >= MIN_REQUESTS && !bound.is_reached_by(succeeded, total)).then_some(Problem::LowSuccessRate {
             succeeded,
             total,

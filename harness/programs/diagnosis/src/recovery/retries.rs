@@ -71,7 +71,7 @@ impl FailedAction<'_> {
 pub(super) struct Completed<'p, 'h> {
     pub(super) index: u64,
     pub(super) planned_op: &'p PlannedOp,
-    pub(super) completion: &'h Event,
+    pub(super) completion: Event<'h>,
     /// Whether the config lists the response.
     is_listed: bool,
 }
@@ -142,8 +142,8 @@ fn find_completed<'p, 'h>(scripts: &'p [Script], history: &'h History) -> Vec<Co
     let planned_ops: BTreeMap<u32, &PlannedOp> = scripts.iter().flatten().filter_map(with_number).collect();
     let operations = history.operations().unwrap_or_default();
     let completed = operations.iter().filter_map(|operation| {
-        let completion = operation.completion?;
-        let planned_op = planned_ops.get(&ActionRecord::from_event(operation.invocation)?.number)?;
+        let completion = operation.completion()?;
+        let planned_op = planned_ops.get(&ActionRecord::from_event(operation.invocation())?.number)?;
         let is_listed = ActionRecord::from_event(completion).is_some_and(|record| record.listed);
         Some(Completed { index: operation.index(), planned_op, completion, is_listed })
     });

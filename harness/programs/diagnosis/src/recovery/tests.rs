@@ -17,19 +17,14 @@ pub(crate) struct Script {
 }
 
 impl Script {
-    fn push(&mut self, process: Actor, time_ms: u64, kind: Kind, f: &str, value: Value) {
-        let (index, time) = (self.history.events.len() as u64, Duration::from_millis(time_ms));
-        let (node, error) = (Some("n1".into()), (kind == Kind::Fail).then(|| "refused".into()));
-        self.history.events.push(Event {
-            index,
-            time,
-            process,
-            node,
-            kind,
-            f: f.into(),
-            key: Value::Nil,
-            value,
-            error,
+    fn push(&mut self, process: Actor<'_>, time_ms: u64, kind: Kind, f: &str, value: impl Into<Value>) {
+        self.history.push(Event {
+            index: self.history.len() as u64,
+            time: Duration::from_millis(time_ms),
+            node: Some("n1"),
+            value: &value.into(),
+            error: (kind == Kind::Fail).then_some("refused"),
+            ..Event::new(process, kind, f)
         });
     }
 

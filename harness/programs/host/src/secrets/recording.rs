@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use netsplit_checker::{Actor, Value};
+use netsplit_checker::{Event, History, Value};
 use netsplit_core::recording::{EarlyEnd, Recording, content_digest, digest};
 use netsplit_diagnosis::records::checks::{CheckRecord, Inconclusive, Mismatch, Observation};
 use netsplit_runtime::annotations::UnmaskedHashes;
@@ -19,11 +19,21 @@ impl Secrets {
         recording.contents.annotations.unmasked_hashes = Some(hashes);
         recording.contents.mask_payloads(&recording.record.messages, |payload| self.mask_bytes(payload));
 
-        for event in recording.history.events.iter_mut().filter(|event| matches!(event.process, Actor::Process(_))) {
-            event.key = self.masked_value(&event.key);
-            event.value = self.masked_value(&event.value);
-            event.error = event.error.as_deref().map(|error| self.masked(error).into());
+        // A new history is needed, because a changed history keeps its old values in memory.
+        let mut masked_history = History::with_capacity(recording.history.len());
+        for event in recording.history.events() {
+            if !event.is_client() {
+                masked_history.push(event);
+                continue;
+            }
+            masked_history.push(Event {
+                key: &self.masked_value(event.key),
+                value: &self.masked_value(event.value),
+                error: event.error.map(|error| self.masked(error)).as_deref(),
+                ..event
+            });
         }
+        recording.history = masked_history;
 
         // The details of an error are looked up by its text in the history.
         let annotations = &mut recording.contents.annotations;

@@ -116,7 +116,7 @@ fn suspect_operations(search: &Search<'_>, pinned_plan: &Plan, violation_ms: Opt
 /// Returns the values by which the messages of the counterexample can be recognized.
 fn counterexample_ids(search: &Search<'_>) -> Vec<String> {
     let Some(evidence) = earliest_evidence(search) else { return Vec::new() };
-    let events = search.trial.recording.history.events.iter();
+    let events = search.trial.recording.history.events();
     let invocations = events.filter(|event| evidence.operations.contains(&event.index));
     let action_ids = invocations.filter_map(|event| ActionRecord::from_event(event)?.id);
     action_ids.chain([evidence.key.clone()]).filter(|id| id.len() >= MIN_ID_BYTES).collect()

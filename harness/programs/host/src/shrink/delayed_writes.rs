@@ -60,7 +60,7 @@ fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> 
     let to_recorded_write = |operation: &Operation<'_>| {
         let planned_op = planned(&operation.index())
             .filter(|write| write.op.key.as_ref() == Some(key) && !(workload.pure)(&write.op))?;
-        let end_time = operation.completion.map_or(Duration::MAX, |event| event.time);
+        let end_time = operation.completion().map_or(Duration::MAX, |event| event.time);
         let outcome = operation.outcome();
         let is_acknowledged = matches!(outcome, Outcome::Ok(_));
         (!matches!(outcome, Outcome::Fail)).then_some(RecordedWrite {

@@ -98,7 +98,7 @@ fn find_symptom(trial: &Trial, signature: &Signature) -> Option<Symptom> {
         return Some(Symptom::BrokenRule(discriminant(mismatch)));
     }
     let culprit = trial.results.evidence_of(signature).filter(|_| signature.anomaly == SERVER_ERROR)?.culprit?;
-    let invocation = trial.recording.history.events.iter().find(|event| event.index == culprit)?;
+    let invocation = trial.recording.history.events().find(|event| event.index == culprit)?;
     Some(Symptom::ServerError(invocation.f.to_string()))
 }
 
@@ -110,7 +110,7 @@ fn find_mismatch<'t>(trial: &'t Trial, signature: &Signature) -> Option<(CheckKi
 
 /// Returns the plan of `trial` without its faults, and without the actions that were not acknowledged.
 fn control_plan(trial: &Trial) -> Plan {
-    let acknowledgments = trial.recording.history.events.iter().filter(|event| event.kind == Kind::Ok);
+    let acknowledgments = trial.recording.history.events().filter(|event| event.kind == Kind::Ok);
     let numbers: BTreeSet<u32> =
         acknowledgments.filter_map(ActionRecord::from_event).map(|record| record.number).collect();
     let mut plan = Plan { schedule: Vec::new(), finale: Vec::new(), ..trial.case.plan.clone() };

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use netsplit_checker::{Event, Value};
+use netsplit_checker::{History, Value};
 
 /// The maximum total of oversized bytes in one history.
 const MAX_OVERSIZED_BYTES: usize = 64 << 20;
@@ -31,20 +31,20 @@ pub(super) struct OversizedResults {
 impl OversizedResults {
     /// Counts the events that are new since the last call. The error contains the node that exceeded the limit and a
     /// description of the limit.
-    pub(super) fn count_new_events(&mut self, events: &[Event]) -> Result<(), (Arc<str>, String)> {
-        for (index, event) in events.iter().enumerate().skip(self.counted_events) {
+    pub(super) fn count_new_events(&mut self, history: &History) -> Result<(), (Arc<str>, String)> {
+        for (index, event) in history.events().enumerate().skip(self.counted_events) {
             let (value_bytes, element_count) = measure_value(&event.value);
             self.oversized_bytes += value_bytes
                 .saturating_sub(BASE_ALLOWANCE_BYTES + ALLOWANCE_BYTES_PER_ELEMENT * element_count.min(index));
-            self.oversized_bytes += event.error.as_deref().map_or(0, str::len).saturating_sub(BASE_ALLOWANCE_BYTES);
-            if let Some(node) = event.node.clone().filter(|_| self.oversized_bytes > MAX_OVERSIZED_BYTES) {
+            self.oversized_bytes += event.error.map_or(0, str::len).saturating_sub(BASE_ALLOWANCE_BYTES);
+            if let Some(node) = event.node.filter(|_| self.oversized_bytes > MAX_OVERSIZED_BYTES) {
                 return Err((
-                    node,
+                    node.into(),
                     format!("returned more than {} MiB of oversized values and errors", MAX_OVERSIZED_BYTES >> 20),
                 ));
             }
         }
-        self.counted_events = events.len();
+        self.counted_events = history.len();
         Ok(())
     }
 }
@@ -65,45 +65,34 @@ fn measure_value(value: &Value) -> (usize, usize) {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
-    use netsplit_checker::{Actor, Kind};
+    use netsplit_checker::{Actor, Event, Kind};
 
     use super::*;
 
-    fn event(value: Value, error: Option<&str>) -> Event {
-        let (process, node, error) = (Actor::Process(0), Some("n1".into()), error.map(Arc::from));
-        Event {
-            index: 0,
-            time: Duration::ZERO,
-            process,
-            node,
-            kind: Kind::Ok,
-            f: "read".into(),
-            key: Value::Nil,
-            value,
-            error,
-        }
+    fn event<'e>(value: &'e Value, error: Option<&'e str>) -> Event<'e> {
+        Event { node: Some("n1"), value, error, ..Event::new(Actor::Process(0), Kind::Ok, "read") }
     }
 
     #[test]
     fn reads_of_a_growing_set_are_not_oversized() {
-        let events: Vec<Event> = (0..500).map(|length| event(Value::list((0..length).map(Value::Int)), None)).collect();
+        let lists: Vec<Value> = (0..500).map(|length| Value::list((0..length).map(Value::Int))).collect();
+        let history = lists.iter().map(|list| event(list, None)).collect();
         let mut oversized_results = OversizedResults::default();
-        assert!(oversized_results.count_new_events(&events).is_ok() && oversized_results.oversized_bytes == 0);
+        assert!(oversized_results.count_new_events(&history).is_ok() && oversized_results.oversized_bytes == 0);
     }
 
     #[test]
     fn long_values_errors_and_lists_add_up() {
         let text = "x".repeat(8 << 20);
         let list = Value::list(vec![Value::Nil; (8 << 20) / VALUE_OVERHEAD_BYTES]);
-        for large_event in [event(Value::text(&*text), None), event(Value::Nil, Some(&text)), event(list, None)] {
-            let (events, mut oversized_results) = (vec![large_event; 9], OversizedResults::default());
+        for large_event in [event(&Value::text(&*text), None), event(&Value::Nil, Some(&text)), event(&list, None)] {
+            let repeated = |count| std::iter::repeat_n(large_event, count).collect::<History>();
+            let mut oversized_results = OversizedResults::default();
             assert!(
-                oversized_results.count_new_events(&events[..4]).is_ok()
-                    && oversized_results.count_new_events(&events[..8]).is_ok()
+                oversized_results.count_new_events(&repeated(4)).is_ok()
+                    && oversized_results.count_new_events(&repeated(8)).is_ok()
             );
-            assert!(oversized_results.count_new_events(&events).is_err_and(|(node, _)| &*node == "n1"));
+            assert!(oversized_results.count_new_events(&repeated(9)).is_err_and(|(node, _)| &*node == "n1"));
         }
     }
 }

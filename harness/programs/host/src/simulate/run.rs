@@ -147,7 +147,7 @@ impl Driver for ProgramRun<'_> {
     fn after_step(&mut self, now: Duration, is_last: bool) -> Result<(), String> {
         if let Some(programs) = &self.programs {
             log::set_time_between_steps(now);
-            let counted = self.state.history.with_events(|events| self.oversized_results.count_new_events(events));
+            let counted = self.state.history.inspect(|history| self.oversized_results.count_new_events(history));
             if let Err((node, limit)) = counted {
                 programs.fail_on_limit(&node, limit);
             }

@@ -6,7 +6,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_checker::Event;
+use netsplit_checker::History;
 use netsplit_core::plan::case::Case;
 use netsplit_core::simulate::RunState;
 use netsplit_core::simulate::shared_history::SharedHistory;
@@ -73,13 +73,13 @@ pub struct CheckContext {
 
 impl CheckContext {
     /// Calls `inspect` with the history so far.
-    pub fn with_history<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
-        self.history.with_events(inspect)
+    pub fn with_history<T>(&self, inspect: impl FnOnce(&History) -> T) -> T {
+        self.history.inspect(inspect)
     }
 
     /// Returns the indices of the completions so far whose effect `recovery.max_data_loss` allows the system to lose.
     pub fn excused_completions(&self) -> Vec<u64> {
-        self.with_history(|events| data_loss::excused_completions(&self.case, events))
+        self.with_history(|history| data_loss::excused_completions(&self.case, history))
     }
 
     /// Returns whether every client has completed its operations and its final reads.

@@ -53,7 +53,7 @@ impl Doubts {
     /// Adds a response that counts as a whole list. The history had `query_start` events when the query started.
     pub(super) fn add_list(&mut self, session: &Session<'_>, query_start: usize, reply: &Reply, length: usize) {
         let page_limit = self.page_limits.entry(session.user).or_insert_with(|| self.initial_page_limit.clone());
-        session.context.with_history(|events| page_limit.add(&events[..query_start], &session.list_text, length));
+        session.context.with_history(|history| page_limit.add(history, query_start, &session.list_text, length));
         self.last_query.clone_from(&reply.query);
     }
 
@@ -96,7 +96,7 @@ impl Doubts {
         present: &BTreeSet<String>,
     ) -> Option<Assumption> {
         let ledger = self.lenient_ledger.as_mut()?;
-        context.with_history(|events| ledger.update(events));
+        context.with_history(|history| ledger.update(history));
         ledger.excuse(&context.excused_completions());
         let actions = ledger.excusing_actions(query_start, present);
         (ledger.compare(query_start, present).is_none() && !actions.is_empty())

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::LocalBoxFuture;
+use netsplit_checker::History;
 use netsplit_core::config::application::checks::Condition::{
     Contains, Equals, InRange, SameAs, SomeRows, Succeeds, Unique,
 };
@@ -243,7 +244,7 @@ impl<'c> Evaluator<'c> {
 
     async fn compare(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Result<Comparison> {
         let condition = self.check.condition();
-        let event_count = self.session.context.with_history(<[_]>::len);
+        let event_count = self.session.context.with_history(History::len);
         let query_start = event_count as u64;
         if self.ledger.is_some() {
             self.session.user = 0;
@@ -271,7 +272,7 @@ impl<'c> Evaluator<'c> {
         comparison.offense = match (condition, &mut self.ledger) {
             (SameAs(_), _) => return self.compare_with_other(Comparison { rows, ..comparison }, key).await,
             (_, Some(ledger)) => {
-                self.session.context.with_history(|events| ledger.update(events));
+                self.session.context.with_history(|history| ledger.update(history));
                 ledger.excuse(&self.session.context.excused_completions());
                 comparison.weight = if ledger.constrains_result(query_start) && rows.presence != Presence::Unselected {
                     Weight::Data

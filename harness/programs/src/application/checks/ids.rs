@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netsplit_checker::{Actor, Event, Kind};
+use netsplit_checker::{History, Kind};
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::{Assumption, Inconclusive, Mismatch, Sample};
 
@@ -59,8 +59,8 @@ pub(super) struct IdLedger {
     action: String,
     deleters: Deleters,
     operations: Vec<IdOperation>,
-    /// The position in `operations` of each process's operation that has not completed.
-    open_operations: BTreeMap<u64, usize>,
+    /// The position in `operations` of each operation that has not completed, by the position of its invocation.
+    open_operations: BTreeMap<usize, usize>,
     event_count: usize,
 }
 
@@ -70,29 +70,33 @@ impl IdLedger {
     }
 
     /// Reads the events that were appended since the last call.
-    pub(super) fn update(&mut self, events: &[Event]) {
-        for event in events[self.event_count..]
-            .iter()
-            .filter(|event| *event.f == *self.action || self.deleters.contains(&event.f))
-        {
-            let Actor::Process(process) = event.process else { continue };
+    pub(super) fn update(&mut self, history: &History) {
+        for position in self.event_count..history.len() {
+            let Some(invoked_at) = history.operation_at(position).map(|operation| operation.invoked_at()) else {
+                continue;
+            };
+            let event = history.event(position);
+            if event.f != self.action && !self.deleters.contains(event.f) {
+                continue;
+            }
+
             let record = ActionRecord::from_event(event).unwrap_or_default();
             if event.kind == Kind::Invoke {
-                self.open_operations.insert(process, self.operations.len());
+                self.open_operations.insert(invoked_at, self.operations.len());
                 self.operations.push(IdOperation {
-                    action: event.f.clone(),
+                    action: event.f.into(),
                     captures_id: record.id.is_none(),
                     record,
                     invoked_at: event.index,
                     completion: None,
                 });
-            } else if let Some(position) = self.open_operations.remove(&process) {
+            } else if let Some(position) = self.open_operations.remove(&invoked_at) {
                 let operation = &mut self.operations[position];
                 operation.record = ActionRecord { id: record.id.or(operation.record.id.take()), ..record };
                 operation.completion = Some((event.index, event.kind));
             }
         }
-        self.event_count = events.len();
+        self.event_count = history.len();
     }
 
     /// Treats the outcomes with these sorted completion indices as unknown.
@@ -295,7 +299,7 @@ enum Constraint {
 
 #[cfg(test)]
 mod tests {
-    use netsplit_checker::Value;
+    use netsplit_checker::{Actor, Event};
     use proptest::prelude::*;
 
     use super::*;
@@ -305,37 +309,32 @@ mod tests {
 
     /// Builds a history in which operation `n` has the ID `specs[n].0` and ends with `specs[n].1`. Each entry of
     /// `order` advances one operation.
-    fn build_history(specs: &[(usize, Kind)], order: &[usize]) -> Vec<Event> {
-        let (mut events, mut step_counts) = (Vec::new(), vec![0; specs.len()]);
+    fn build_history(specs: &[(usize, Kind)], order: &[usize]) -> History {
+        let mut history = History::default();
+        let mut step_counts = vec![0; specs.len()];
         for position in order.iter().map(|position| position % specs.len()) {
             let (id, outcome) = specs[position];
             let Some(&kind) = [Kind::Invoke, outcome].get(step_counts[position]) else { continue };
             step_counts[position] += 1;
-            events.push(Event {
-                index: events.len() as u64,
-                time: std::time::Duration::ZERO,
-                process: Actor::Process(position as u64),
-                node: None,
-                kind,
-                f: "add".into(),
-                key: Value::Nil,
-                value: ActionRecord { id: Some(IDS[id].to_owned()), ..ActionRecord::default() }.to_value(),
-                error: None,
+            history.push(Event {
+                index: history.len() as u64,
+                value: &ActionRecord { id: Some(IDS[id].to_owned()), ..ActionRecord::default() }.to_value(),
+                ..Event::new(Actor::Process(position as u64), kind, "add")
             });
         }
-        events
+        history
     }
 
     /// Returns whether a correct store can return `present`. The oracle tries every moment at which the query may have
     /// read, and every subset of operations that may have been visible at that moment. A failed operation may be
     /// visible until it completes, because an application can undo its write.
-    fn is_explainable(specs: &[(usize, Kind)], events: &[Event], start: usize, present: &BTreeSet<String>) -> bool {
-        (start..=events.len()).any(|moment| {
+    fn is_explainable(specs: &[(usize, Kind)], history: &History, start: usize, present: &BTreeSet<String>) -> bool {
+        (start..=history.len()).any(|moment| {
             (0..1_u32 << specs.len()).any(|visible_set| {
                 let is_visible = |position: usize| visible_set & (1 << position) != 0;
                 let is_consistent = |position: usize| {
                     let last_event =
-                        events[..moment].iter().rfind(|event| event.process == Actor::Process(position as u64));
+                        history.events_in(0..moment).rfind(|event| event.process == Actor::Process(position as u64));
                     match last_event.map(|event| event.kind) {
                         None | Some(Kind::Fail) => !is_visible(position),
                         Some(Kind::Ok) => is_visible(position),
@@ -365,14 +364,15 @@ mod tests {
             ("deleted_by = ['remove']", (0, Kind::Ok), [0, 1, 0, 1], [true, true]),
             ("deleted_by = ['remove']", (0, Kind::Info), [0, 0, 1, 1], [true, true]),
         ] {
-            let mut events = build_history(&[(0, Kind::Ok), deletion], &order);
-            events
-                .iter_mut()
-                .filter(|event| event.process == Actor::Process(1))
-                .for_each(|event| event.f = "remove".into());
+            let mut history = build_history(&[(0, Kind::Ok), deletion], &order);
+            for position in 0..history.len() {
+                if history.event(position).process == Actor::Process(1) {
+                    history.set_f(position, "remove");
+                }
+            }
             let check = toml::from_str(&format!("contains = 'add'\n{deleted_by}")).unwrap();
             let mut ledger = IdLedger::new("add", Deleters::new(&check, &application));
-            ledger.update(&events);
+            ledger.update(&history);
             let results = [BTreeSet::from(["a".to_owned()]), BTreeSet::new()];
             assert_eq!(
                 results.map(|present| ledger.compare(4, &present).is_none()),
@@ -388,19 +388,19 @@ mod tests {
         let check = toml::from_str("contains = 'add'\ndeleted_by = ['remove']").unwrap();
         // The expected results are for the results without any ID, with only `a`, and with only `b`.
         for (name, expected) in [("client", [false, false, true]), ("row", [false, true, true])] {
-            let mut events = build_history(&[(0, Kind::Ok), (1, Kind::Ok), (0, Kind::Ok)], &[0, 0, 1, 1, 2, 2]);
-            for event in &mut events {
+            let mut history = build_history(&[(0, Kind::Ok), (1, Kind::Ok), (0, Kind::Ok)], &[0, 0, 1, 1, 2, 2]);
+            for (position, event) in history.clone().events().enumerate() {
                 let mut record = ActionRecord::from_event(event).unwrap();
                 if event.process == Actor::Process(2) {
-                    event.f = "remove".into();
+                    history.set_f(position, "remove");
                     record = ActionRecord { id: None, values: [(name.to_owned(), 0.into())].into(), ..record };
                 } else {
                     record.values.insert("client".into(), (event.index / 2).into());
                 }
-                event.value = record.to_value();
+                history.set_value(position, &record.to_value());
             }
             let mut ledger = IdLedger::new("add", Deleters::new(&check, &application));
-            ledger.update(&events);
+            ledger.update(&history);
             let results = [&[][..], &["a"], &["b"]].map(|ids| ids.iter().map(|id| (*id).to_owned()).collect());
             assert_eq!(results.map(|present| ledger.compare(6, &present).is_none()), expected, "{name}");
         }
@@ -409,12 +409,14 @@ mod tests {
     #[test]
     fn an_id_that_the_server_issues_twice_proves_nothing() {
         for (second_id, is_captured, is_doubtful) in [(0, true, true), (1, true, false), (0, false, false)] {
-            let mut events = build_history(&[(0, Kind::Ok), (second_id, Kind::Ok)], &[0, 0, 1, 1]);
-            for invocation in events.iter_mut().filter(|event| is_captured && event.kind == Kind::Invoke) {
-                invocation.value = ActionRecord::default().to_value();
+            let mut history = build_history(&[(0, Kind::Ok), (second_id, Kind::Ok)], &[0, 0, 1, 1]);
+            for position in 0..history.len() {
+                if is_captured && history.event(position).kind == Kind::Invoke {
+                    history.set_value(position, &ActionRecord::default().to_value());
+                }
             }
             let mut ledger = IdLedger::new("add", Deleters::default());
-            ledger.update(&events);
+            ledger.update(&history);
             assert_eq!(ledger.find_repeated_id().is_some(), is_doubtful);
         }
     }
@@ -430,18 +432,18 @@ mod tests {
             query_start in 0..9_usize,
             present in prop::sample::subsequence(IDS.to_vec(), 0..=2),
         ) {
-            let events = build_history(&specs, &order);
-            let query_start = query_start.min(events.len());
+            let history = build_history(&specs, &order);
+            let query_start = query_start.min(history.len());
             let present: BTreeSet<String> = present.into_iter().map(str::to_owned).collect();
             let mut ledger = IdLedger::new("add", Deleters::default());
-            ledger.update(&events[..query_start]);
-            ledger.update(&events);
+            ledger.update(&history.events().take(query_start).collect());
+            ledger.update(&history);
             let is_id_explainable = |id: &&str| {
                 // An ID that no operation has used may be in the initial data.
                 let is_unused = ledger.operations.iter().all(|operation| operation.record.id.as_deref() != Some(*id));
                 let results = [vec![], vec!["a"], vec!["b"], vec!["a", "b"]];
                 is_unused || results.iter().filter(|result| result.contains(id) == present.contains(*id)).any(|result| {
-                    is_explainable(&specs, &events, query_start, &result.iter().map(|id| (*id).to_owned()).collect())
+                    is_explainable(&specs, &history, query_start, &result.iter().map(|id| (*id).to_owned()).collect())
                 })
             };
             prop_assert_eq!(ledger.compare(query_start as u64, &present).is_none(), IDS.iter().all(is_id_explainable));

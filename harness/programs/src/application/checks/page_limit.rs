@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_checker::{Event, Kind};
+use netsplit_checker::{History, Kind};
 
 use crate::config_types::ActionRecord;
 use crate::requests::to_plain_text;
@@ -70,9 +70,9 @@ impl PageLimit {
         PageLimit { clients: Arc::new(clients), ..self }
     }
 
-    /// Adds a response with `length` rows. `events` is the history at the start of the query.
-    pub(super) fn add(&mut self, events: &[Event], body: &str, length: usize) {
-        self.read_history(events);
+    /// Adds a response with `length` rows. The query began at the position `query_start` of `history`.
+    pub(super) fn add(&mut self, history: &History, query_start: usize, body: &str, length: usize) {
+        self.read_history(history, query_start);
         if length != std::mem::replace(&mut self.last_length, length) {
             self.plateau_start = self.writes.len();
         }
@@ -96,20 +96,20 @@ impl PageLimit {
         };
     }
 
-    fn read_history(&mut self, events: &[Event]) {
-        let new_events = events.get(self.event_count..).unwrap_or_default();
-        for event in new_events.iter().filter(|event| self.writing_actions.contains(&*event.f)) {
+    fn read_history(&mut self, history: &History, end: usize) {
+        let new_events = history.events_in(self.event_count..end);
+        for event in new_events.filter(|event| self.writing_actions.contains(&*event.f)) {
             let Some(record) = ActionRecord::from_event(event) else { continue };
             for value in record.values.values() {
-                self.users.entry(to_plain_text(value)).or_default().insert(event.f.clone());
+                self.users.entry(to_plain_text(value)).or_default().insert(event.f.into());
             }
             if event.kind == Kind::Ok {
                 let ids = record.id.into_iter().chain(record.captured.values().map(to_plain_text)).collect();
                 let client = self.clients.get(&record.number).copied();
-                self.writes.push(Write { client, action: event.f.clone(), time: event.time, ids });
+                self.writes.push(Write { client, action: event.f.into(), time: event.time, ids });
             }
         }
-        self.event_count = self.event_count.max(events.len());
+        self.event_count = self.event_count.max(end);
     }
 
     /// Returns whether the list has only a page of the IDs of `action`.
@@ -155,7 +155,7 @@ impl Write {
 
 #[cfg(test)]
 mod tests {
-    use netsplit_checker::{Actor, Value};
+    use netsplit_checker::{Actor, Event};
 
     use super::*;
 
@@ -163,22 +163,17 @@ mod tests {
     fn suspicion(is_polled: bool, fault_seconds: &[u64], list: impl Fn(std::ops::Range<u64>) -> Vec<u64>) -> Suspicion {
         let fault_times = fault_seconds.iter().copied().map(Duration::from_secs).collect();
         let mut limit = PageLimit::new(["add".to_owned()].into(), fault_times);
-        let mut events = Vec::new();
+        let mut history = History::default();
         for index in 0..30 {
-            events.push(Event {
+            history.push(Event {
                 index,
                 time: Duration::from_secs(index),
-                process: Actor::Process(0),
-                node: None,
-                kind: Kind::Ok,
-                f: "add".into(),
-                key: Value::Nil,
-                value: ActionRecord { id: Some(index.to_string()), ..ActionRecord::default() }.to_value(),
-                error: None,
+                value: &ActionRecord { id: Some(index.to_string()), ..ActionRecord::default() }.to_value(),
+                ..Event::new(Actor::Process(0), Kind::Ok, "add")
             });
             if is_polled || index == 29 {
                 let ids = list(0..index + 1);
-                limit.add(&events, &format!("{ids:?}"), ids.len());
+                limit.add(&history, history.len(), &format!("{ids:?}"), ids.len());
             }
         }
         limit.suspicion

@@ -175,7 +175,7 @@ impl Session<'_> {
         let request = command.render(&values, self.timeout).map_err(EvaluationError::undecided)?;
         // The lock also limits the number of commands that run at once.
         let _client = self.client.lock().await;
-        let history = self.context.with_history(|events| History { events: events.to_vec() });
+        let history = self.context.with_history(History::clone);
         let mut history_file = Vec::new();
         formats::write(Format::Jsonl, &history, &mut history_file).expect("writing to memory does not fail");
         let mut request =

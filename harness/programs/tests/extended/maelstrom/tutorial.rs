@@ -25,7 +25,7 @@ fn the_tutorial_node_loses_a_message_until_it_is_fixed() {
     let report = Report { case: &trial.case, recording: &trial.recording, results, replay: "", frequency: None };
     let (_, cause) = report.summary().into_iter().find(|(label, _)| *label == "Cause").expect("the report has a cause");
     let event =
-        |index: Option<&u64>| trial.recording.history.events.iter().find(|entry| Some(&entry.index) == index).unwrap();
+        |index: Option<&u64>| trial.recording.history.events().find(|entry| Some(&entry.index) == index).unwrap();
     let [write_event, read_event] = [evidence.operations.first(), evidence.culprit.as_ref()].map(event);
     for (event, action) in [(write_event, "acknowledged broadcast"), (read_event, "served read")] {
         assert!(cause.contains(&format!("{} {action} #{}", event.node.as_ref().unwrap(), event.index)), "{cause}");

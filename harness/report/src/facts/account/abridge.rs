@@ -78,7 +78,7 @@ fn is_shown_by_response(scene: &Scene<'_, '_>, facts: &[Fact], fact: &Fact) -> b
     let mut elections = facts.iter().filter(|other| matches!(other.kind, FactKind::Elected(_)));
     changes.count() == 1
         && !elections
-            .any(|election| (operation.invocation.time..=scene.context.end_time(operation)).contains(&election.at))
+            .any(|election| (operation.invocation().time..=scene.context.end_time(operation)).contains(&election.at))
         && !scene.is_concurrent(operation)
         && states.any(|state| state.host == fact.hosts[0] && state.value == *value)
 }

@@ -39,7 +39,7 @@ fn value_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
     }
 
     // The states at the acknowledgment of the missed write show how far the earlier values had spread.
-    let since = scene.missed.as_ref().map_or_default(|missed| missed.write.invocation.time);
+    let since = scene.missed.as_ref().map_or_default(|missed| missed.write.invocation().time);
     facts.retain(|fact| fact.at >= since || fact.operation.is_some() || replica.copies[0].value.is_cached);
     facts
 }

@@ -167,7 +167,7 @@ fn suspects(scene: &Scene<'_, '_>) -> Vec<(Write, u64)> {
     let is_replaced = |write: &&Operation<'_>| {
         let mut later =
             scene.operations.iter().filter(|other| precedes(write, other) && other.is_ok() && !only_observes(other));
-        later.any(|other| matches!(other.f(), "delete" | "write") && other.invocation.key == write.invocation.key)
+        later.any(|other| matches!(other.f(), "delete" | "write") && other.key() == write.key())
     };
     writes.retain(|write| !is_divergence || !is_replaced(write));
     let mut observers = if is_divergence { reads } else { Vec::from_iter(scene.operation(scene.context.culprit())) };

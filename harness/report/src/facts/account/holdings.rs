@@ -103,7 +103,7 @@ impl Write {
                 if self.is_in(scene, copy, first_copy) {
                     let own = holding(copy.period.clone(), Some(copy.states.clone()), copy.stored_by);
                     holdings.push(Holding { place: copy.place, is_cached: copy.value.is_cached, ..own });
-                } else if delete.is_some_and(|delete| delete.invocation.time <= copy.period.end)
+                } else if delete.is_some_and(|delete| delete.invocation().time <= copy.period.end)
                     && replica.is_removed(copy)
                 {
                     let next = replica.copy_after(copy);

@@ -76,7 +76,7 @@ impl LossSearch<'_, '_, '_> {
             let seen_write = seen_value(observer).and_then(|seen| self.scene.context.writer_of(&text(seen)));
             // If a checker has counted the write as lost, a concurrent update is where that loss began.
             let follows = if self.scene.anomaly == "lost" { precedes(write, update) } else { !precedes(update, write) };
-            update.invocation.key == write.invocation.key
+            update.key() == write.key()
                 && follows
                 && update.index() != observer.index()
                 && seen_write.is_none_or(|seen| seen.index() < update.index())
@@ -90,7 +90,7 @@ impl LossSearch<'_, '_, '_> {
     /// Returns whether a holding ended with the value or the delete of a successor.
     fn is_superseded(&self, holding: &Holding<'_, '_>) -> bool {
         let end = holding.period.end;
-        let is_delete = |own: &&Operation<'_>| own.f() == "delete" && own.invocation.time <= end && end < FOREVER;
+        let is_delete = |own: &&Operation<'_>| own.f() == "delete" && own.invocation().time <= end && end < FOREVER;
         match holding.values() {
             Some((_, next)) => self.is_from_successor(next),
             None if holding.outage().is_some() => false,

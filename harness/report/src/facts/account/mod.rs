@@ -109,7 +109,7 @@ impl<'r> Account<'r> {
     /// Returns the time from the first to the last of the facts, operations and messages.
     pub fn period(&self, context: &ReportContext<'_>) -> RangeInclusive<Duration> {
         let operations = context.operations_at(&self.operations);
-        let mut times: Vec<_> = operations.flat_map(|own| [own.invocation.time, last_event_time(own)]).collect();
+        let mut times: Vec<_> = operations.flat_map(|own| [own.invocation().time, last_event_time(own)]).collect();
         times.extend(self.facts.iter().flat_map(|fact| [fact.at, fact.until]));
         times.extend(self.messages.iter().map(|message| message.sent_at));
         times.iter().copied().min().unwrap_or_default()..=times.iter().copied().max().unwrap_or_default()

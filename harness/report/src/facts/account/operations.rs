@@ -69,15 +69,9 @@ impl<'r> MissedWrite<'r> {
             operations.iter().filter(|write| !is_replaced(write) && !may_be_deleted(write)).filter_map(|&write| {
                 let value = written_value(write).filter(|value| !includes(seen, value) && !repeats(value))?;
                 let witness = find_witness(&operations, write, &value).filter(|witness| precedes(witness, culprit))?;
-                Some(MissedWrite {
-                    write: *write,
-                    key: text(&write.invocation.key),
-                    value,
-                    witness,
-                    observer: *culprit,
-                })
+                Some(MissedWrite { write: *write, key: text(write.key()), value, witness, observer: *culprit })
             });
-        candidates.max_by_key(|missed| missed.witness.completed_at)
+        candidates.max_by_key(|missed| missed.witness.completed_at())
     }
 
     /// Returns whether the observer saw a value that certainly preceded the acknowledged write.
@@ -91,7 +85,7 @@ impl<'r> MissedWrite<'r> {
             } else {
                 written_value(other) == Some(text(seen))
             };
-            writes_seen && other.invocation.key == self.write.invocation.key && !precedes(&self.observer, other)
+            writes_seen && other.key() == self.write.key() && !precedes(&self.observer, other)
         };
         let sources: Vec<&Operation<'_>> = context.operations.iter().filter(is_source).collect();
         // A claim takes effect only while the key is absent, so it cannot follow a write unless a delete intervenes.
@@ -110,7 +104,7 @@ impl<'r> MissedWrite<'r> {
     ) -> Option<MissedWrite<'r>> {
         let mut candidates = Vec::new();
         for &&write in writers.iter().filter(|write| write.is_ok()) {
-            let appends = transaction_steps(&write.invocation.value, "append");
+            let appends = transaction_steps(write.argument(), "append");
             for (key, element) in appends.filter(|(key, _)| list.is_none_or(|list| list == key.to_string())) {
                 let observers = readers.iter().filter(|other| other.index() != write.index() && other.is_ok());
                 for &&observer in observers.filter(|observer| may_miss(observer, &write, key, element)) {
@@ -125,8 +119,8 @@ impl<'r> MissedWrite<'r> {
             }
         }
         candidates.into_iter().max_by_key(|MissedWrite { write, observer, key, .. }| {
-            let has_read = transaction_steps(&observer.invocation.value, "r").any(|(own_key, _)| text(own_key) == *key);
-            (has_read && precedes(write, observer), has_read, write.completed_at < observer.completed_at)
+            let has_read = transaction_steps(observer.argument(), "r").any(|(own_key, _)| text(own_key) == *key);
+            (has_read && precedes(write, observer), has_read, write.completed_at() < observer.completed_at())
         })
     }
 
@@ -140,13 +134,7 @@ impl<'r> MissedWrite<'r> {
             let observer = updates[position + 1..].iter().find(|other| expected_value(other) == Some(expected))?;
             let value = written_value(write)?;
             let witness = find_witness(operations, write, &value)?;
-            Some(MissedWrite {
-                write: ***write,
-                key: text(&write.invocation.key),
-                value,
-                witness,
-                observer: ***observer,
-            })
+            Some(MissedWrite { write: ***write, key: text(write.key()), value, witness, observer: ***observer })
         })
     }
 }
@@ -164,7 +152,7 @@ fn may_miss(observer: &Operation<'_>, write: &Operation<'_>, key: &Value, elemen
 pub(super) fn order_witnesses(context: &ReportContext<'_>, transactions: &[&Operation<'_>]) -> Vec<u64> {
     let mut appends: BTreeMap<&Value, BTreeMap<u64, &Value>> = BTreeMap::new();
     for transaction in transactions {
-        for (key, element) in transaction_steps(&transaction.invocation.value, "append") {
+        for (key, element) in transaction_steps(transaction.argument(), "append") {
             appends.entry(key).or_default().insert(transaction.index(), element);
         }
     }
@@ -184,17 +172,17 @@ pub(super) fn order_witnesses(context: &ReportContext<'_>, transactions: &[&Oper
 
 fn find_witness<'r>(operations: &[&Operation<'r>], write: &Operation<'r>, value: &str) -> Option<Operation<'r>> {
     let readers = operations.iter().copied().filter(|read| seen_value(read).is_some_and(|seen| includes(seen, value)));
-    readers.chain(write.is_ok().then_some(write)).min_by_key(|witness| witness.completed_at).copied()
+    readers.chain(write.is_ok().then_some(write)).min_by_key(|witness| witness.completed_at()).copied()
 }
 
 /// Returns whether `first` succeeded before `second` started.
 pub(crate) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
-    first.is_ok() && first.completed_at.is_some_and(|end| end < second.invoked_at)
+    first.is_ok() && first.completed_at().is_some_and(|end| end < second.invoked_at())
 }
 
 /// Returns the time of an operation's completion, or of its invocation if it never completed.
 pub(crate) fn last_event_time(operation: &Operation<'_>) -> Duration {
-    operation.completion.unwrap_or(operation.invocation).time
+    operation.completion().unwrap_or(operation.invocation()).time
 }
 
 /// Returns whether an operation only reads.
@@ -210,7 +198,7 @@ pub(crate) fn only_observes(operation: &Operation<'_>) -> bool {
 /// Returns the single value that an operation wrote or may have written.
 pub(crate) fn written_value(operation: &Operation<'_>) -> Option<String> {
     let has_no_effect = operation.outcome() == Outcome::Fail || only_observes(operation);
-    let argument = &operation.invocation.value;
+    let argument = operation.argument();
     if has_no_effect || argument.is_nil() {
         return None;
     }
@@ -224,7 +212,7 @@ pub(crate) fn written_value(operation: &Operation<'_>) -> Option<String> {
 /// Returns the value that a conditional write must find.
 fn expected_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
     match operation.f() {
-        "cas" => operation.invocation.value.as_list()?.first(),
+        "cas" => operation.argument().as_list()?.first(),
         "claim" | "create" => Some(&Value::Nil),
         _ => None,
     }

@@ -54,7 +54,7 @@ fn to_fact(scene: &Scene<'_, '_>, operation: &Operation<'_>, read: &Read) -> Opt
     let is_new = |index| replica.log.iter().any(|(period, entry)| entry.index == index && period.start == read.at);
     state.entries.retain(|(entry, _)| entry.operation != Some(operation.index()) && !is_new(entry.index));
 
-    let is_remote = operation.invocation.node.as_deref() != Some(&replica.name);
+    let is_remote = operation.invocation().node != Some(&replica.name);
     Some(Fact {
         states: vec![state],
         messages: if is_remote { exchange(scene, operation, &replica.name, read.at) } else { Vec::new() },
@@ -73,7 +73,7 @@ fn are_reads_relevant(scene: &Scene<'_, '_>, operation: &Operation<'_>, reads: &
 
     let is_culprit = scene.context.culprit() == Some(operation.index());
     let is_racing = seen_value(operation).is_some() && scene.is_concurrent(operation);
-    let is_transaction = operation.invocation.value.as_list().is_some();
+    let is_transaction = operation.argument().as_list().is_some();
     only_observes(operation)
         || is_transaction
         || is_culprit
@@ -82,7 +82,7 @@ fn are_reads_relevant(scene: &Scene<'_, '_>, operation: &Operation<'_>, reads: &
 
 fn response(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Option<Fact> {
     let message = client_exchange(scene, operation).get(1).map(|position| &scene.messages[*position]);
-    let at = message.map_or(operation.completion?.time, |message| message.sent_at);
+    let at = message.map_or(operation.completion()?.time, |message| message.sent_at);
     if !operation.is_ok() || !scene.period.contains(&at) {
         return None;
     }
@@ -91,7 +91,7 @@ fn response(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Option<Fact> {
         operation: Some(operation.index()),
         states: if scene.keys.len() == 1 { scene.all_states(at) } else { Vec::new() },
         order: usize::MAX,
-        ..Fact::new(at, operation.invocation.node.as_deref()?, FactKind::Responded)
+        ..Fact::new(at, operation.invocation().node?, FactKind::Responded)
     })
 }
 
@@ -104,7 +104,7 @@ pub(super) fn client_exchange(scene: &Scene<'_, '_>, operation: &Operation<'_>) 
 
 /// Returns the positions of the operation's last request that reached `host` by `deadline`, and of its response.
 fn exchange(scene: &Scene<'_, '_>, operation: &Operation<'_>, host: &str, deadline: Duration) -> Vec<usize> {
-    let is_entry_node = operation.invocation.node.as_deref() == Some(host);
+    let is_entry_node = operation.invocation().node == Some(host);
     let request = scene.messages.iter().rfind(|message| {
         message.parents.operation == Some(operation.index())
             && message.is_request()

@@ -90,7 +90,7 @@ impl<'s, 'r> Scene<'s, 'r> {
         self.operations.dedup_by_key(|operation| operation.index());
 
         let commit_time = self.disputed_index().and(self.violation).map(|violation| violation.first.at);
-        let start = self.operations.first().map(|first| first.invocation.time).or(commit_time);
+        let start = self.operations.first().map(|first| first.invocation().time).or(commit_time);
         let ends = self.operations.iter().map(|operation| last_event_time(operation));
         let end = self.violation.map(|violation| violation.second.at).or(ends.max());
         self.period = start.unwrap_or_default()..=end.unwrap_or(self.context.end);
@@ -283,8 +283,8 @@ pub(crate) fn client_key(stored_key: &str) -> &str {
 
 /// Returns whether an operation has a key as its own key, in its transaction, or in the snapshot that it returned.
 fn concerns_key(operation: &Operation<'_>, key: &str) -> bool {
-    let argument = &operation.invocation.value;
-    includes(&operation.invocation.key, key)
+    let argument = operation.argument();
+    includes(operation.key(), key)
         || argument.as_list().is_some_and(|steps| steps.len() <= MAX_STEPS && includes(argument, key))
         || operation.response().is_some_and(|result| result.as_map().is_some() && includes(result, key))
 }

@@ -48,7 +48,7 @@ pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
 }
 
 fn operation_latency(operation: &Operation<'_>) -> Option<Duration> {
-    Some(operation.completion?.time.saturating_sub(operation.invocation.time))
+    Some(operation.completion()?.time.saturating_sub(operation.invocation().time))
 }
 
 /// Returns the latency percentiles of the successful operations in each time bucket, using the nearest-rank method.
@@ -95,7 +95,7 @@ fn render_chart(
         }
         @for class in OUTCOME_CLASSES {
             @let shown = samples.iter().step_by(sample_stride).filter(|(operation, _)| formatting::outcome_class(operation) == class);
-            (render_dots(class, shown.map(|(operation, latency)| (axis.x(operation.invocation.time), latency_to_y(*latency)))))
+            (render_dots(class, shown.map(|(operation, latency)| (axis.x(operation.invocation().time), latency_to_y(*latency)))))
         }
         @for (index, percent) in PERCENTILES.iter().enumerate() {
             path class=(format!("quantile p{percent}")) d=(percentile_path(&axis, buckets.width, &quantiles, index, latency_to_y)) {}

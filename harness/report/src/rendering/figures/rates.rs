@@ -38,7 +38,7 @@ impl<'s, 'a> Buckets<'s, 'a> {
         let bucket_count = usize::try_from(end_ms / width_ms + 1).expect("there are few buckets");
         let mut operations_by_bucket = vec![Vec::new(); bucket_count];
         for operation in &context.operations {
-            let index = operation.invocation.time.as_millis() / u128::from(width_ms);
+            let index = operation.invocation().time.as_millis() / u128::from(width_ms);
             let index = usize::try_from(index).unwrap_or(usize::MAX).min(bucket_count - 1);
             operations_by_bucket[index].push(operation);
         }

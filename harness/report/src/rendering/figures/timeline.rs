@@ -131,10 +131,10 @@ fn legend(
 pub(crate) fn required_spans(context: &ReportContext<'_>, operations: &[&Operation<'_>]) -> Vec<(Duration, Duration)> {
     let mut spans = Vec::new();
     for operation in operations {
-        let start = operation.invocation.time;
+        let start = operation.invocation().time;
         // An operation with an unknown outcome can take effect until the end of the run. That span would compress the
         // rest of the axis, so use the completion time instead.
-        let end = operation.completion.map_or(start, |event| event.time);
+        let end = operation.completion().map_or(start, |event| event.time);
         if end.saturating_sub(start) > LONG_OPERATION_THRESHOLD {
             spans.extend([(start, start + MIN_VISIBLE_DURATION), (end.saturating_sub(MIN_VISIBLE_DURATION), end)]);
         } else {
@@ -162,13 +162,13 @@ fn select_operations<'s, 'a>(
     scope: &LinkScope,
     max_other_operations: usize,
 ) -> (Vec<&'s Operation<'a>>, usize) {
-    let keys: BTreeSet<&Value> = operations.iter().map(|operation| &operation.invocation.key).collect();
+    let keys: BTreeSet<&Value> = operations.iter().map(|operation| operation.key()).collect();
     let mut processes: BTreeSet<u64> = operations.iter().map(|operation| operation.process()).collect();
     let mut visible_operations = operations.to_vec();
     let mut omitted_count = 0;
     for operation in &context.operations {
-        let is_off_axis = !axis.overlaps(operation.invocation.time, context.end_time(operation));
-        if is_off_axis || scope.operations.contains(&operation.index()) || !keys.contains(&operation.invocation.key) {
+        let is_off_axis = !axis.overlaps(operation.invocation().time, context.end_time(operation));
+        if is_off_axis || scope.operations.contains(&operation.index()) || !keys.contains(operation.key()) {
             continue;
         }
         let has_lane = processes.contains(&operation.process()) || processes.len() < MAX_LANES;
@@ -179,7 +179,7 @@ fn select_operations<'s, 'a>(
             omitted_count += 1;
         }
     }
-    visible_operations.sort_by_key(|operation| operation.invoked_at);
+    visible_operations.sort_by_key(|operation| operation.invoked_at());
     (visible_operations, omitted_count)
 }
 
@@ -202,7 +202,7 @@ fn layout_lanes<'s, 'a>(
         for operation in operations {
             let label = counterexample_indices.contains(&operation.index()).then(|| {
                 let label = operation_label(context, operation, names);
-                let x = label_x(axis.x(operation.invocation.time), &label);
+                let x = label_x(axis.x(operation.invocation().time), &label);
                 let label_line = label_layout.place(x, x + text_width(&label));
                 (label, x, label_line)
             });
@@ -237,14 +237,14 @@ fn render_lane(
         text.lanelabel x="4" y=(bar_top + 10) { "process " (lane.process) }
         @for bar in &lane.bars {
             @let operation = bar.operation;
-            @let (x, end) = (axis.x(operation.invocation.time), axis.x(context.end_time(operation)));
+            @let (x, end) = (axis.x(operation.invocation().time), axis.x(context.end_time(operation)));
             @let class = formatting::outcome_class(operation);
             @let width = end.saturating_sub(x).max(4);
             @if let Some((label, label_x, label_line)) = &bar.label {
                 @let anchor_id = scope.row_id(operation.index());
                 @let culprit_class = if evidence.culprit == Some(operation.index()) { "culprit" } else { "" };
                 a id=(format!("{anchor_id}-bar")) href=(format!("#{anchor_id}")) data-op=(anchor_id) class=(culprit_class) {
-                    title { (label) ", " (formatting::outcome(operation)) ", from " (formatting::format_timestamp(operation.invocation.time)) }
+                    title { (label) ", " (formatting::outcome(operation)) ", from " (formatting::format_timestamp(operation.invocation().time)) }
                     rect class=(format!("bar {class} told")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {}
                     text.barlabel x=(label_x) y=(lane.top + label_line * LINE_HEIGHT + 13) { (label) }
                 }
@@ -276,7 +276,7 @@ fn render_legal_order(context: &ReportContext<'_>, axis: &Axis, lanes: &[Lane<'_
     for operation in order.operations.iter().chain([&order.blocked]).filter_map(|index| context.operation(*index)) {
         let Some(lane) = lanes.iter().find(|lane| lane.process == operation.process()) else { continue };
         let previous_x = points.last().map_or(0, |(x, _)| *x);
-        let x = (axis.x(operation.invocation.time).max(previous_x) + 10).min(axis.x(context.end_time(operation)));
+        let x = (axis.x(operation.invocation().time).max(previous_x) + 10).min(axis.x(context.end_time(operation)));
         points.push((x, lane.top + lane.height - 5 - BAR_HEIGHT / 2));
     }
     let [legal_points @ .., (blocked_x, blocked_y)] = points.as_slice() else { return html! {} };

@@ -217,15 +217,15 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
     for operation in operations {
         let is_culprit = evidence.culprit == Some(operation.index());
         let completion_text =
-            operation.completion.map_or_else(|| "never".to_owned(), |event| format_timestamp(event.time));
+            operation.completion().map_or_else(|| "never".to_owned(), |event| format_timestamp(event.time));
         let class = if is_culprit { "culprit" } else { "" };
         table.push(
             RowAttributes { operation: Some(operation.index()), x_position: None, class },
             [
                 format!("#{}", operation.index()),
                 operation.process().to_string(),
-                operation.invocation.node.as_deref().unwrap_or("–").to_owned(),
-                format_timestamp(operation.invocation.time),
+                operation.invocation().node.unwrap_or("–").to_owned(),
+                format_timestamp(operation.invocation().time),
                 completion_text,
                 truncate(&context.format_request(operation)),
                 format!("{}{}", formatting::outcome(operation), if is_culprit { ", anomalous" } else { "" }),

@@ -165,7 +165,7 @@ fn build_table(
     operations: &[&Operation<'_>],
     terms: &BTreeSet<String>,
 ) -> Option<(Vec<Event>, CaptionedTable)> {
-    let window_start = operations.iter().map(|operation| operation.invocation.time).min()?;
+    let window_start = operations.iter().map(|operation| operation.invocation().time).min()?;
     let last_completion_time = operations.iter().map(|operation| last_event_time(operation)).max()?;
     let window_end = if is_lost_until_end(evidence) { context.end } else { last_completion_time };
     let window = window_start..=window_end;
@@ -182,7 +182,8 @@ fn build_table(
     events.extend(message_events(related_messages(context, operations, terms, &window)));
     // If the table is full, events are dropped by priority. Within a priority, the events farthest from any operation
     // or fault start are dropped first.
-    let anchor_times = operations.iter().flat_map(|operation| [operation.invocation.time, last_event_time(operation)]);
+    let anchor_times =
+        operations.iter().flat_map(|operation| [operation.invocation().time, last_event_time(operation)]);
     let faults = context.effective_faults(window_end).filter(|fault| window_start <= fault.start_time);
     let anchor_times: Vec<Duration> = anchor_times.chain(faults.map(|fault| fault.start_time)).collect();
     let anchor_distance = |event: &Event| anchor_times.iter().map(|anchor| anchor.abs_diff(event.time)).min();
@@ -221,7 +222,7 @@ fn supporting_operations<'s>(
     let main_phase = context.case.main_phase();
     context.operations.iter().filter(move |operation| {
         is_small_run
-            && main_phase.contains(&operation.invocation.time)
+            && main_phase.contains(&operation.invocation().time)
             && !evidence.operations.contains(&operation.index())
     })
 }
@@ -240,15 +241,15 @@ fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> V
         text,
         operation_index: Some(index),
     };
-    let node = operation.invocation.node.as_deref().unwrap_or("the system");
+    let node = operation.invocation().node.unwrap_or("the system");
     let request_text = format!("#{index}: sends {} to {node}", abbreviate(&context.format_request(operation)));
     let response = match format_response(context, operation) {
         Some(response) => abbreviate(&response),
         None if operation.is_ok() => "ok".to_owned(),
         None => "outcome unknown".to_owned(),
     };
-    let completion_event = operation.completion.map(|end| event(end.time, format!("#{index}: result: {response}")));
-    std::iter::once(event(operation.invocation.time, request_text)).chain(completion_event).collect()
+    let completion_event = operation.completion().map(|end| event(end.time, format!("#{index}: result: {response}")));
+    std::iter::once(event(operation.invocation().time, request_text)).chain(completion_event).collect()
 }
 
 /// Returns the start and end events of effective faults, up to the time `window_end`.
@@ -316,7 +317,7 @@ pub(super) fn search_terms(
     };
     let protocol = node_kind.message_protocol();
     let message_terms = |value| protocol.map_or_default(|protocol| protocol.message_encodings(value));
-    let invocations = operations.iter().map(|operation| operation.invocation);
+    let invocations = operations.iter().map(|operation| operation.invocation());
     let operation_terms = invocations
         .flat_map(|event| [strings_in(&event.key), strings_in(&event.value), message_terms(&event.value)].concat());
     let key = evidence.key.trim_matches('"').to_owned();

@@ -29,7 +29,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
     }
 
     let ends = operations.iter().map(|operation| last_event_time(operation));
-    let period = operations.first()?.invocation.time..=ends.max()?;
+    let period = operations.first()?.invocation().time..=ends.max()?;
     let trail = FailedCheck::first(context).map_or_default(FailedCheck::trail);
     let terms = search_terms(context, evidence, &operations);
     let terms = SearchTerms::new(terms.iter().filter(|term| term.len() > 1));
@@ -69,7 +69,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
 /// response, the request is the only one that the clients sent to the node when the operation started.
 fn client_exchange<'r>(lineage: &Lineage<'r>, operation: &Operation<'_>) -> Vec<CausedMessage<'r>> {
     let node = operation.node();
-    let (start, end) = (operation.invocation.time, operation.completion.map(|event| event.time));
+    let (start, end) = (operation.invocation().time, operation.completion().map(|event| event.time));
     let messages = || lineage.iter().filter(|message| message.involves_clients() && start <= message.sent_at);
     let mut requests = messages().filter(|message| message.receiver == node);
 

@@ -85,7 +85,7 @@ fn describe_evidence(
             format!("In this order #{index} would return {}, but it returned {response}.", truncate(legal_value))
         }
         ("read", None, Some(add_op)) if matches!(evidence.anomaly.as_str(), "lost" | "stale-read") => {
-            let element = truncate(&add_op.invocation.value.to_string());
+            let element = truncate(&add_op.argument().to_string());
             format!("In this order #{index} would return {element}, but its result does not include it.")
         }
         _ => format!("In this order #{index} ({}) could not have had this result.", short_exchange(context, culprit)),

@@ -88,10 +88,10 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
     let write_read_pair = find_write_and_read(evidence, &evidence_operations);
     let mut operations = write_read_pair.map_or_else(|| evidence_operations.clone(), Vec::from);
     operations.retain(|operation| operation.is_ok());
-    let first_start = operations.iter().map(|operation| operation.invocation.time).min()?;
+    let first_start = operations.iter().map(|operation| operation.invocation().time).min()?;
     let last_end_time = operations.iter().map(|operation| context.end_time(operation)).max()?;
     let window_end = if is_lost_until_end(evidence) { context.end } else { last_end_time };
-    let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
+    let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation().node).collect();
 
     let successful_operations: Vec<_> = evidence_operations.iter().copied().filter(|own| own.is_ok()).collect();
     let listed_operations = [&successful_operations, &operations].into_iter().find(|list| list.len() <= MAX_OPERATIONS);
@@ -159,7 +159,7 @@ fn select_faults(
         return (faults, 0);
     }
 
-    faults.retain(|fault| operations.iter().any(|operation| operation.invocation.time <= fault.end_time));
+    faults.retain(|fault| operations.iter().any(|operation| operation.invocation().time <= fault.end_time));
     let count_in_span = faults.len();
 
     let connection = |fault: &FaultWindow| {
@@ -192,14 +192,14 @@ fn find_connection(
     let affects =
         |node: &str| affects_service || targets.iter().any(|host| host == node) || cuts_off(context, step, node);
     let mut affected_operations =
-        operations.iter().filter(|operation| operation.invocation.node.as_deref().is_some_and(affects));
+        operations.iter().filter(|operation| operation.invocation().node.is_some_and(affects));
     if step.fault.stops_processes() {
         return affected_operations.next().map(|_| Connection::StoppedHost);
     }
 
     let overlaps_operation = affected_operations.any(|operation| {
-        operation.invocation.time <= fault.end_time
-            && operation.completion.is_none_or(|end| fault.start_time <= end.time)
+        operation.invocation().time <= fault.end_time
+            && operation.completion().is_none_or(|end| fault.start_time <= end.time)
     });
     overlaps_operation.then_some(Connection::DuringOperation(Reverse(fault.start_time)))
 }
@@ -213,7 +213,7 @@ fn discarded_bytes(context: &ReportContext<'_>, step: &FaultStep) -> Option<u64>
 /// Explains a stale read at a node that was partitioned, for the whole read, from a node that had the newer value.
 fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) -> Option<String> {
     let read = context.operation(evidence.culprit?).filter(|read| read.f() == "read")?;
-    let (reader, response) = (read.invocation.node.as_deref()?, read.completion?);
+    let (reader, response) = (read.invocation().node?, read.completion()?);
     if evidence.anomaly != "stale-read" {
         return None;
     }
@@ -222,13 +222,13 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     let (source, write) = operations()
         .filter(|source| matches!(source.f(), "read" | "write") && source.is_ok())
         .filter_map(|source| {
-            let end = source.completion.filter(|end| end.index < read.index() && end.value != response.value)?;
-            Some((source, operations().find(|write| write.f() == "write" && write.invocation.value == end.value)?))
+            let end = source.completion().filter(|end| end.index < read.index() && end.value != response.value)?;
+            Some((source, operations().find(|write| write.f() == "write" && write.argument() == end.value)?))
         })
-        .max_by_key(|(source, _)| source.completed_at)?;
+        .max_by_key(|(source, _)| source.completed_at())?;
     let is_partitioned_from = |peer: &str| {
         context.faults().any(|fault| {
-            fault.start_time <= read.invocation.time
+            fault.start_time <= read.invocation().time
                 && response.time < fault.end_time
                 && context.case.schedule.iter().any(|step| {
                     step.id == fault.step_id
@@ -237,11 +237,11 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
                 })
         })
     };
-    let source_node = source.invocation.node.as_deref()?;
+    let source_node = source.invocation().node?;
     if source_node == reader {
-        let mut hosts = senders(context, reader, source.invocation.time, context.end_time(source));
+        let mut hosts = senders(context, reader, source.invocation().time, context.end_time(source));
         let peer = hosts.find(|host| is_peer(host, reader) && is_partitioned_from(host))?;
-        return received_no_peer_data(context, reader, read.invocation.time, response.time).then(|| {
+        return received_no_peer_data(context, reader, read.invocation().time, response.time).then(|| {
             format!(
                 "{reader} received data from {peer} during #{}. During #{}, {reader} could not reach {peer} and \
                  received no data from any other node, so {reader} responded from its own outdated state instead of \
@@ -262,7 +262,7 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     );
 
     // A reader that heard from another node may have had a majority, and then it was right to respond.
-    if !received_no_peer_data(context, reader, write.invocation.time, response.time) {
+    if !received_no_peer_data(context, reader, write.invocation().time, response.time) {
         return Some(partition);
     }
     Some(format!(
@@ -307,14 +307,14 @@ fn find_write_and_read<'s, 'a>(
 ) -> Option<[&'s Operation<'a>; 2]> {
     let read = *operations.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
     let is_earlier_write = |write: &&Operation<'_>| {
-        write.f() != "read" && is_acknowledged(write) && write.completion.is_some_and(|end| end.index < read.index())
+        write.f() != "read" && is_acknowledged(write) && write.completion().is_some_and(|end| end.index < read.index())
     };
-    Some([operations.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at)?, read])
+    Some([operations.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at())?, read])
 }
 
 /// Names the node that completed a successful operation.
 fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> Option<Fact> {
-    let (node, at) = (operation.invocation.node.as_deref()?, context.end_time(operation));
+    let (node, at) = (operation.invocation().node?, context.end_time(operation));
     let (verb, noun) = match operation.f() {
         "read" => ("served", "read"),
         "txn" => ("committed", "transaction"),
@@ -409,7 +409,7 @@ fn last_leader<'r>(context: &ReportContext<'r>, before: Duration) -> Option<(Dur
 
 /// Quotes the first timeout or retry that `node` logged while `write` was in progress.
 fn retry_fact(context: &ReportContext<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
-    let write_interval = write.invocation.time..=context.end_time(write);
+    let write_interval = write.invocation().time..=context.end_time(write);
     let mut lines = log::parse_lines(&context.recording.log)
         .filter(|line| line.host == node && write_interval.contains(&line.time));
     let line = lines.find(|line| has_phrase(line, RETRY_PHRASES))?;

@@ -22,7 +22,7 @@ impl<'s, 'a> Turn<'s, 'a> {
         operations: &[&Operation<'_>],
     ) -> Option<Turn<'s, 'a>> {
         let is_same_read = |read: &&Operation<'_>| {
-            let [own, other] = [culprit, *read].map(|read| (read.f(), &read.invocation.key, &read.invocation.node));
+            let [own, other] = [culprit, *read].map(|read| (read.f(), read.key(), read.invocation().node));
             read.f() == "read" && own == other && read.is_ok() && read.index() <= culprit.index()
         };
         let reads: Vec<&Operation<'a>> = context.operations.iter().filter(is_same_read).collect();
@@ -41,7 +41,7 @@ impl<'s, 'a> Turn<'s, 'a> {
     }
 
     pub(super) fn overlaps(&self, context: &ReportContext<'_>, fault: &FaultWindow) -> bool {
-        self.good_read.invocation.time <= fault.end_time && fault.start_time <= context.end_time(self.bad_read)
+        self.good_read.invocation().time <= fault.end_time && fault.start_time <= context.end_time(self.bad_read)
     }
 
     /// Describes those of the two reads that are not `listed` as part of the counterexample.

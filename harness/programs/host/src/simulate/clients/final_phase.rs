@@ -297,7 +297,7 @@ impl RecoveryPhase<'_> {
     }
 
     fn snapshot(&self) -> History {
-        History { events: self.history.with_events(<[_]>::to_vec) }
+        self.history.inspect(History::clone)
     }
 
     fn has_stuck_node(&self) -> bool {

@@ -211,7 +211,7 @@ impl Builder<'_, '_> {
     fn add_columns(&mut self, lanes: &[Lane]) {
         let hosts: Vec<String> = lanes.iter().map(|lane| lane.name.clone()).collect();
         let operations = self.context.operations_at(&self.account.operations);
-        let entry_nodes: Vec<&str> = operations.filter_map(|operation| operation.invocation.node.as_deref()).collect();
+        let entry_nodes: Vec<&str> = operations.filter_map(|operation| operation.invocation().node).collect();
         self.diagram.columns = columns::arrange(self.context, &hosts, &entry_nodes, &self.window);
 
         let count = self.diagram.columns.len().max(1) as u64;
@@ -339,7 +339,7 @@ impl Builder<'_, '_> {
     fn is_decisive(&self, lane: &Lane, bar: &Bar) -> bool {
         let Some(miss) = &self.account.miss else { return true };
         let start = bar.period.start;
-        let since = self.context.operation(miss.write.operation()).map(|write| write.invocation.time);
+        let since = self.context.operation(miss.write.operation()).map(|write| write.invocation().time);
         let is_arrival = miss.arrival.as_ref().is_some_and(|arrival| arrival.host == lane.name && arrival.at == start);
         is_arrival
             || bar.kind != BarKind::Role && miss.involves(&lane.name) && since <= Some(start) && start <= miss.time()
@@ -434,8 +434,8 @@ impl Builder<'_, '_> {
         for operation in self.context.operations_at(&self.account.operations) {
             let node = operation.node();
             let Some(center) = self.x_toward(CLIENTS, node) else { continue };
-            let start = operation.invocation.time;
-            let end = operation.completion.map_or(self.context.end, |completion| completion.time);
+            let start = operation.invocation().time;
+            let end = operation.completion().map_or(self.context.end, |completion| completion.time);
             let track = track_ends.iter().position(|track_end| *track_end <= start).unwrap_or(track_ends.len());
             track_ends.resize(track_ends.len().max(track + 1), end);
             track_ends[track] = end;

@@ -99,9 +99,7 @@ fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>)
         account.messages.iter().flat_map(|message| [message.sender, message.receiver]).collect();
     let events = account.facts.iter().filter(|fact| fact.kind != FactKind::Settled);
     mentioned.extend(events.flat_map(|fact| &fact.hosts).map(String::as_str));
-    mentioned.extend(
-        context.operations_at(&account.operations).filter_map(|operation| operation.invocation.node.as_deref()),
-    );
+    mentioned.extend(context.operations_at(&account.operations).filter_map(|operation| operation.invocation().node));
 
     let needs_lane = |replica: &&Replica<'_>| {
         let has_state = !replica.copies.is_empty() || !replica.log.is_empty() || account.facts.is_empty();

@@ -70,7 +70,7 @@ fn concurrency_fact(
         operations.filter(|operation| operation.is_ok() && context.end_time(operation) > last_held_at)
     };
     let overlaps = |earlier: &Operation<'_>, later: &Operation<'_>| {
-        earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
+        earlier.index() < later.index() && earlier.completion().is_some_and(|end| end.index > later.index())
     };
     let write_count = |(earlier, later): &(&Operation<'_>, &Operation<'_>)| {
         usize::from(may_write(context, earlier)) + usize::from(may_write(context, later))
@@ -90,10 +90,10 @@ fn concurrency_fact(
         name_operation(earlier),
         name_operation(later),
         code(&check.evidence.key),
-        format_timestamp(later.invocation.time),
+        format_timestamp(later.invocation().time),
         others.unwrap_or_default()
     );
-    Some((later.invocation.time, sentence))
+    Some((later.invocation().time, sentence))
 }
 
 /// Names the writes that ran between the last successful evaluation of an `always` rule and its violation.
@@ -103,7 +103,7 @@ fn writes_before_violation(check: FailedCheck<'_>) -> Option<Fact> {
     let writes: Vec<String> = (context.operations.iter())
         .filter(|operation| may_write(context, operation) && operation.outcome() != Outcome::Fail)
         .filter(|operation| {
-            context.end_time(operation) > last_held_at && operation.invocation.time <= check.violation.at
+            context.end_time(operation) > last_held_at && operation.invocation().time <= check.violation.at
         })
         .map(name_operation)
         .collect();
@@ -117,10 +117,10 @@ fn name_operation(operation: &Operation<'_>) -> String {
 
 fn describe_operation(operation: &Operation<'_>) -> Fact {
     let name = name_operation(operation);
-    let (event, verb, ending) = match (operation.outcome(), operation.completion) {
+    let (event, verb, ending) = match (operation.outcome(), operation.completion()) {
         (Outcome::Ok(_), Some(end)) => (end, "was acknowledged", ""),
         (Outcome::Fail, Some(end)) => (end, "was refused or failed", ""),
-        _ => (operation.invocation, "started", ", and its outcome is unknown"),
+        _ => (operation.invocation(), "started", ", and its outcome is unknown"),
     };
     (event.time, format!("{name} {verb} at {}{ending}.", format_timestamp(event.time)))
 }
@@ -130,7 +130,7 @@ fn fault_facts(check: FailedCheck<'_>, operations: &[&Operation<'_>]) -> Vec<Fac
     let mut faults: Vec<_> = check.context.effective_faults(check.violation.at).collect();
     if faults.len() > MAX_FAULTS {
         let Some(first_operation) = operations.first() else { return Vec::new() };
-        faults.retain(|fault| fault.end_time >= first_operation.invocation.time);
+        faults.retain(|fault| fault.end_time >= first_operation.invocation().time);
     }
     let mut facts: Vec<Fact> = faults
         .iter()
