@@ -94,8 +94,10 @@ proptest! {
             .map(|(index, event)| Event { index, time: Duration::from_nanos(event.time.as_secs()), ..event })
             .collect();
         let bytes = serialize(Format::Edn, &history);
-        prop_assume!(!String::from_utf8_lossy(&bytes).contains(char::REPLACEMENT_CHARACTER));
-        let imported = read(&bytes[..], Some(Format::Edn)).unwrap();
+        let mut records = Records::parse(&bytes[..], Some(Format::Edn), Limits::default()).unwrap();
+        // Random events are no operations, so they must be taken literally.
+        records.is_native = true;
+        let imported = Imported::literal(&records).unwrap();
         prop_assert_eq!(&imported.history, &history, "{}", String::from_utf8_lossy(&bytes));
     }
 }

@@ -104,13 +104,19 @@ fn observed_value<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
 }
 
 /// Asks for the initial value, if the keys may not start empty.
-pub(super) fn question(model: &str, history: &History) -> Option<Question> {
+///
+/// A wrong key separates reads from their writes, and initial values could then explain anything. If the key `is_guessed`,
+/// they must therefore be values that nothing wrote, or a single count.
+pub(super) fn question(model: &str, history: &History, is_guessed: bool) -> Option<Question> {
     let object = Object::of_model(model)?;
     let values: BTreeSet<Value> = match object {
         Object::Transactional => assumed_initial_value(history).map(|(_, value)| value.clone()).into_iter().collect(),
         _ => first_values(object, history).into_values().collect(),
     };
     let first = values.first()?;
+    if is_guessed && (if object == Object::Counter { values.len() > 1 } else { writes_any(history, &values) }) {
+        return None;
+    }
 
     let is_scalar = matches!(first, Value::Bool(_) | Value::Int(_))
         || first.as_text().is_some_and(|text| text.escape_debug().eq(text.chars()));
@@ -121,6 +127,14 @@ pub(super) fn question(model: &str, history: &History) -> Option<Question> {
         others: inits.map(|init| Reading::of_init(Some(&init))).collect(),
         scope: Scope::Violations,
     })
+}
+
+/// Returns whether an update stores one of `values` or of their elements, other than the common default 0.
+fn writes_any(history: &History, values: &BTreeSet<Value>) -> bool {
+    let elements = values.iter().flat_map(|value| value.as_list().unwrap_or_default());
+    let candidates: HashSet<&Value> = values.iter().chain(elements).filter(|value| **value != Value::Int(0)).collect();
+    let mut updates = history.invoked_operations().filter(|update| !is_read(update.f()));
+    updates.any(|update| candidates.contains(update.argument().last_or_self()))
 }
 
 /// Returns the history that the same operations would have had if each key had started empty.

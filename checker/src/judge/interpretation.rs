@@ -15,6 +15,7 @@ use crate::reading::question::{Doubt, Question, Scope};
 use crate::reading::settings::{Choice, ReadResult, word_of};
 use crate::reading::{Imported, Reading};
 use crate::registers::hierarchy::ModelVerdicts;
+use crate::vocabulary::roles::Role;
 use crate::{History, Limits, Value, Verdict};
 
 /// The reason why a model that is about sessions cannot be decided.
@@ -185,11 +186,12 @@ impl<'a> Interpretation<'a> {
         Unreadable::find(self.model, &self.history, self.is_split).map(|unreadable| unreadable.reason)
     }
 
-    /// Returns the questions about this model whose other answers could explain a violation.
-    pub(super) fn questions(&self) -> Vec<Question> {
+    /// Returns the questions about this model whose other answers could explain a violation. `answers` are the
+    /// guesses that led to this reading.
+    pub(super) fn questions(&self, answers: &Reading) -> Vec<Question> {
         let mut questions = Vec::from_iter(self.nil_question.clone());
         if self.reading.init.as_deref().is_none_or(str::is_empty) {
-            questions.extend(initial::question(self.model, &self.history));
+            questions.extend(initial::question(self.model, &self.history, answers.fields.contains_key(&Role::Key)));
         }
         if self.has_plain_values() {
             questions.extend(absent::questions(self.model, &self.history, &self.reading));

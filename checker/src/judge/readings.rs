@@ -168,7 +168,7 @@ fn try_reading<T: Verdicts, E>(
     let standings: Vec<Standing> = result.verdicts_mut().into_iter().map(|verdict| Standing::of(verdict)).collect();
     let mut questions = imported.questions.clone();
     if standings.contains(&Standing::Invalid) {
-        questions.extend(interpretation.questions());
+        questions.extend(interpretation.questions(answers));
     }
     let description = imported.describe(&interpretation.reading);
     Ok(Trial { decision: Decision { result, description }, standings, questions })

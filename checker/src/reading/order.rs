@@ -22,7 +22,7 @@ use crate::vocabulary::roles::{Role, Unit};
 const MAX_RUN_NANOS: i128 = 10 * 365 * 86_400 * 1_000_000_000;
 
 /// A coarse clock that shows more distinct times than this still orders most operations.
-const MAX_COLLAPSED_TIMES: usize = 8;
+const MAX_COLLAPSED_TIMES: usize = 3;
 
 /// An event of the history, and the row that describes it.
 pub(super) struct Step {

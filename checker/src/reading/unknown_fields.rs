@@ -220,7 +220,8 @@ fn ask_about_results(table: &Table<'_>, unknown: &[&Field], inference: &mut Infe
     }
 
     let result = table.fields.names(Role::Result);
-    for field in unknown.iter().filter(|field| reads.clone().any(|row| !field.is_nil(row))) {
+    let may_be_result = |row, cell: &Value| !cell.is_nil() && (cell.as_text().is_none() || table.is_written(row, cell));
+    for field in unknown.iter().filter(|field| reads.clone().any(|row| may_be_result(row, &field.value(row)))) {
         let other = Reading::of_fields(Role::Result, [vec![field.name.clone()], result.clone()].concat());
         let current = Reading::of_fields(Role::Result, result.clone());
         inference.ask(Doubt::Values(field.name.clone()), Scope::Violations, current, vec![other]);

@@ -16,10 +16,10 @@ use netsplit_core::model;
 use netsplit_core::registry::Registry;
 use netsplit_input::suggestions::{closest_names, did_you_mean};
 
+use super::check_result::CheckResult;
 use super::evidence::require_evidence;
 use super::history_source::file_error;
 use super::model_choice::{self, Choice};
-use super::check_result::CheckResult;
 use super::output::warn;
 use super::{CliError, Result, consistency_model, history_source, limits, netsplit_run};
 
@@ -217,7 +217,12 @@ fn check_history(
 }
 
 /// Checks a history against a model of `netsplit run`, for the data type that its operations suggest.
-fn check_guarantee(request: CheckRequest<'_>, readings: &Readings, guarantee: model::Model, notes: &mut Notes) -> Result<u8> {
+fn check_guarantee(
+    request: CheckRequest<'_>,
+    readings: &Readings,
+    guarantee: model::Model,
+    notes: &mut Notes,
+) -> Result<u8> {
     let history = &readings.first().history;
     let Some(model) = guarantee.level().and_then(|level| consistency_model::find_model(level, history)) else {
         return consistency_model::check_final_reads(request, guarantee, readings, notes);

@@ -51,13 +51,16 @@ impl<T: Verdicts> CheckResult<T> {
         notes: &mut Notes,
         check: impl Fn(&Interpretation<'_>) -> Result<(T, Untested)>,
     ) -> Result<CheckResult<T>> {
-        let decision = readings.decide(model, request.init(), |interpretation| {
+        let decision = readings.decide(model, request.init(), |interpretation| -> Result<CheckResult<T>> {
             let (mut verdicts, untested) = check(interpretation)?;
             let remarks = interpretation.remarks(verdicts.verdicts_mut()[0]);
-            Result::Ok(CheckResult { remarks, ..CheckResult::new(verdicts, untested, interpretation.history()) })
+            Ok(CheckResult { remarks, ..CheckResult::new(verdicts, untested, interpretation.history()) })
         })?;
-        let mut result =
-            CheckResult { has_clients: readings.first().has_clients(), reading: decision.description, ..decision.result };
+        let mut result = CheckResult {
+            has_clients: readings.first().has_clients(),
+            reading: decision.description,
+            ..decision.result
+        };
 
         result.reading.iter().for_each(|line| notes.add(line.clone()));
         if !matches!(result.verdicts_mut()[0], Verdict::Unknown(_)) {
@@ -83,7 +86,11 @@ impl CheckResult<Judgement> {
     pub(super) fn report(self, path: &Path, model: &str) -> u8 {
         let verdict = &self.verdicts.verdict;
         print_verdict(model, &self.verdicts, &self.describe_size());
-        let untested = if verdict.is_invalid() || matches!(verdict, Verdict::Unknown(_)) { Untested::default() } else { self.untested };
+        let untested = if verdict.is_invalid() || matches!(verdict, Verdict::Unknown(_)) {
+            Untested::default()
+        } else {
+            self.untested
+        };
         warn_of_omissions(&untested);
 
         let exit_code = overall_verdict(verdict).exit_code();

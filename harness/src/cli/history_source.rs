@@ -83,7 +83,8 @@ pub(super) fn file_error(path: &Path, reason: impl std::fmt::Display) -> CliErro
 /// Reads the file of `request`. The history of a netsplit run is taken literally, unless the user says how to read it.
 pub(super) fn read(request: CheckRequest<'_>) -> Result<Readings> {
     let CheckRequest { path, stated, format, .. } = request;
-    let records = Records::parse(open(path)?, format, limits::for_reading()).map_err(|error| format_error(path, &error))?;
+    let records =
+        Records::parse(open(path)?, format, limits::for_reading()).map_err(|error| format_error(path, &error))?;
 
     let is_own_run = netsplit_run::find_capsule(path).is_some() || records.last_text("process") == Some(LABEL_ACTOR);
     if is_own_run

@@ -23,6 +23,7 @@ use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 use crate::system_name::SystemName;
 
+/// The actor of the last event of a stored history, which holds the [`Label`].
 pub const LABEL_ACTOR: &str = "netsplit";
 const LABEL_EVENT: &str = "label";
 
