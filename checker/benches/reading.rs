@@ -6,7 +6,9 @@
 //!
 //! To compare two builds, set `NETSPLIT_OLD` and `NETSPLIT_NEW` to the paths of two `netsplit` binaries. The binaries
 //! take turns checking the same files, and the benchmark also prints their CPU time, the speedup and their peak memory.
-//! The comparison includes two extra inputs: a CSV file with one operation per row, and a list-append history.
+//! The comparison includes a list-append history, and the targets for a register that is checked without `--model`.
+//! Those are relative to the old binary on JSON Lines with `--model register`: at most 1.2 times its CPU time and memory
+//! for JSON Lines, and twice as much for CSV and EDN.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -110,13 +112,23 @@ fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
 /// The CPU time and peak memory (in KiB) of a child process.
 type ResourceUsage = (Duration, u64);
 
-/// Runs `program` to check `file`, and returns the CPU time and peak memory that it used.
-fn measure_program(program: &Path, model: &str, file: &Path) -> ResourceUsage {
+/// A command that checks a file.
+#[derive(Clone, Copy)]
+struct Check<'a> {
+    program: &'a Path,
+    options: &'a [&'a str],
+    file: &'a Path,
+}
+
+/// Runs a check, and returns the CPU time and peak memory that it used.
+fn measure_program(Check { program, options, file }: Check<'_>) -> ResourceUsage {
     let cpu_time_before = children_cpu_time();
     let mut child = Command::new(program)
-        .args(["check", "--model", model])
+        .arg("check")
+        .args(options)
         .arg(file)
         .stdout(Stdio::null())
+        .stderr(Stdio::null())
         .spawn()
         .expect("the environment variable names a program");
     let mut peak_kib = 0;
@@ -136,18 +148,48 @@ fn children_cpu_time() -> Duration {
     Duration::from_millis(fields.skip(13).take(2).filter_map(|ticks| ticks.parse::<u64>().ok()).sum::<u64>() * 10)
 }
 
+/// Compares two programs that check the same file against the same model.
 fn compare_programs(old: &Path, new: &Path, model: &str, file: &Path) {
+    let options: &[&str] = if model == "register" { &["--model", model, "--init", "0"] } else { &["--model", model] };
+    compare_checks(Check { program: old, options, file }, Check { program: new, options, file });
+}
+
+/// Compares the new program without `--model` on each format with the old program's fastest path.
+fn compare_with_targets(old: &Path, new: &Path, history: &History, dir: &Path) {
+    let write_file = |extension: &str, contents: Vec<u8>| {
+        let file = dir.join(format!("target for {} operations.{extension}", history.size().operations));
+        std::fs::write(&file, contents).expect("the file can be written");
+        file
+    };
+    let files = [
+        write_file("jsonl", serialize(Format::Jsonl, history)),
+        write_file("edn", serialize(Format::Edn, history)),
+        write_file("csv", to_csv_table(history)),
+    ];
+
+    let baseline = Check { program: old, options: &["--model", "register", "--init", "0"], file: &files[0] };
+    for file in &files {
+        compare_checks(baseline, Check { program: new, options: &["--init", "0"], file });
+    }
+}
+
+fn serialize(format: Format, history: &History) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    formats::write(format, history, &mut bytes).expect("writing to a vector cannot fail");
+    bytes
+}
+
+fn compare_checks(old: Check<'_>, new: Check<'_>) {
     let median = |mut samples: Vec<f64>| {
         samples.sort_by(f64::total_cmp);
         samples[samples.len() / 2]
     };
-    let samples: Vec<_> =
-        (0..ROUNDS).map(|_| (measure_program(old, model, file), measure_program(new, model, file))).collect();
+    let samples: Vec<_> = (0..ROUNDS).map(|_| (measure_program(old), measure_program(new))).collect();
     let median_of =
         |metric: &dyn Fn(&(ResourceUsage, ResourceUsage)) -> f64| median(samples.iter().map(metric).collect());
     println!(
         "{:<42} old {:.2} s, new {:.2} s, {:.1} times as fast; peak memory {:.0} and {:.0} MiB",
-        file.file_name().unwrap_or_default().to_string_lossy(),
+        new.file.file_name().unwrap_or_default().to_string_lossy(),
         median_of(&|(old, _)| old.0.as_secs_f64()),
         median_of(&|(_, new)| new.0.as_secs_f64()),
         median_of(&|(old, new)| old.0.as_secs_f64() / new.0.as_secs_f64().max(0.01)),
@@ -178,8 +220,7 @@ fn main() {
     let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
     for (name, model, generate_history) in histories.into_iter().filter(|(name, ..)| is_selected(name)) {
         for format in [Format::Jsonl, Format::Edn] {
-            let mut file_contents = Vec::new();
-            formats::write(format, &generate_history(), &mut file_contents).expect("writing to a vector cannot fail");
+            let file_contents = serialize(format, &generate_history());
             bench_in_process(name, model, format, &file_contents);
             if let [Some(old), Some(new)] = &programs {
                 let file = dir.path().join(format!("{name}.{format}"));
@@ -190,15 +231,17 @@ fn main() {
         }
     }
     let [Some(old), Some(new)] = &programs else { return };
-    let compare_on_file = |name: &str, model: &str, generate_contents: &dyn Fn() -> Vec<u8>| {
-        if is_selected(name) {
-            let file = dir.path().join(name);
-            std::fs::write(&file, generate_contents()).expect("the file can be written");
-            compare_programs(old, new, model, &file);
+    if is_selected("targets") {
+        for operations in [100_000, 1_000_000] {
+            let history = register::HistoryConfig { operations, ..many_keys_config }.generate();
+            compare_with_targets(old, new, &history, dir.path());
         }
-    };
-    compare_on_file("1,000,000 operations on 5,000 keys.csv", "register", &|| {
-        to_csv_table(&many_keys_config.generate())
-    });
-    compare_on_file("1,000,000 transactions on lists.edn", "list-append", &|| list_append_edn(1_000_000));
+    }
+
+    let name = "1,000,000 transactions on lists.edn";
+    if is_selected(name) {
+        let file = dir.path().join(name);
+        std::fs::write(&file, list_append_edn(1_000_000)).expect("the file can be written");
+        compare_programs(old, new, "list-append", &file);
+    }
 }

@@ -90,11 +90,13 @@ impl<'h> Keys<'_, 'h> {
             for_each_access(self.kind, self.initial, operation, |key, access| {
                 let summary = self.by_key.entry(key).or_insert(Key::UNUSED);
                 match access {
+                    Access::Write { value, .. } if is_initial(self.kind, self.initial, value) => {}
                     Access::Write { value, .. } => summary.add_write(*operation, value),
                     Access::Read(value) => {
                         let read_at = operation.completed_at().expect("a successful read has completed");
                         summary.last_read_at = summary.last_read_at.max(Some(read_at));
-                        if self.kind == DataType::Register && read_at < summary.first_known_at && !value.is_nil() {
+                        let is_written = !value.is_nil() && value != self.initial;
+                        if self.kind == DataType::Register && read_at < summary.first_known_at && is_written {
                             let unread = EarlyRead { first_read_at: NEVER, creates: 0, other_writes: 0 };
                             let read = early_reads.entry((key, value)).or_insert(unread);
                             read.first_read_at = read.first_read_at.min(read_at);
@@ -190,6 +192,11 @@ impl<'h> Key<'h> {
             ReadEvidence::BeforeWrites
         }
     }
+}
+
+/// Returns whether a register starts with `value`. A store that ignores a write of that value gives the same reads.
+fn is_initial(kind: DataType, initial: &Value, value: &Value) -> bool {
+    kind == DataType::Register && !initial.is_nil() && value == initial
 }
 
 /// Returns whether the response to a write depends on the earlier writes.
@@ -290,7 +297,10 @@ mod tests {
             let initial = if rng.below(4) == 0 { Value::Int(1) } else { Value::Nil };
 
             for kind in [DataType::Register, DataType::Counter, DataType::Set, DataType::List] {
-                let data = Data::starting_at(&initial, kind, &operations, u64::MAX);
+                let mut data = Data::starting_at(&initial, kind, &operations, u64::MAX);
+                for object in data.objects.values_mut() {
+                    object.writes.retain(|write| !is_initial(kind, &initial, write.value));
+                }
                 let evidence = reads(&data, &operations).map(|(object, read)| relate(read, object)).max();
                 let expected = ReadSummary {
                     evidence: evidence.unwrap_or(ReadEvidence::BeforeWrites),

@@ -61,11 +61,11 @@ pub(super) fn is_marker(init: &str) -> bool {
 }
 
 /// Applies the settings that say what the words other than nil that reads returned mean.
-pub(super) fn apply(history: &mut Cow<'_, History>, read_results: &BTreeMap<String, ReadResult>) {
+pub(super) fn apply(history: &mut Cow<'_, History>, initial: &Value, read_results: &BTreeMap<String, ReadResult>) {
     let mut results = read_results.clone();
     results.remove(NIL);
     if let Some(result) = results.remove(ANY_WORD) {
-        for word in doubtful_results(history) {
+        for word in doubtful_results(history, initial) {
             results.entry(word_of(word).into_owned()).or_insert(result);
         }
     }
@@ -106,11 +106,11 @@ pub(super) fn change_reads(
 }
 
 /// Returns the results that nobody wrote, and that look like the marker of a missing key or of an error.
-fn doubtful_results(history: &History) -> BTreeSet<&Value> {
+fn doubtful_results<'h>(history: &'h History, initial: &Value) -> BTreeSet<&'h Value> {
     let is_word =
         |value: &Value| value.as_text().is_some_and(|text| !text.contains(|digit: char| digit.is_ascii_digit()));
     let updates = history.invoked_operations().filter(|operation| !returns_value(operation.f()));
-    let written: HashSet<&Value> = updates.map(|update| update.argument().last_or_self()).collect();
+    let written: HashSet<&Value> = updates.map(|update| update.argument().last_or_self()).chain([initial]).collect();
     let writes_words = written.iter().any(|value| is_word(value));
     let has_decrements = history.operation_names().any(|name| name.starts_with("dec"))
         || written.iter().any(|value| value.as_int().is_some_and(i64::is_negative));
@@ -130,13 +130,13 @@ fn doubtful_results(history: &History) -> BTreeSet<&Value> {
 }
 
 /// Asks what the results that nobody wrote mean. Only a register can read 0 for a missing key without being wrong.
-pub(super) fn questions(model: &str, history: &History, stated: &Reading) -> Vec<Question> {
+pub(super) fn questions(model: &str, history: &History, initial: &Value, stated: &Reading) -> Vec<Question> {
     /// The number of words that a question lists. More words are answered together.
     const MAX_LISTED_WORDS: usize = 3;
     let is_open =
         |word: &String| !stated.read_results.contains_key(word) && !stated.read_results.contains_key(ANY_WORD);
     let words: Vec<String> =
-        doubtful_results(history).into_iter().map(|word| word_of(word).into_owned()).filter(is_open).collect();
+        doubtful_results(history, initial).into_iter().map(|word| word_of(word).into_owned()).filter(is_open).collect();
 
     let mut questions = Vec::new();
     if !words.is_empty() {

@@ -118,7 +118,8 @@ impl<'a> Interpretation<'a> {
         {
             self.reading.read_results.entry(word_of(&"".into()).into_owned()).or_insert(ReadResult::Absent);
         }
-        absent::apply(&mut self.history, &self.reading.read_results);
+        let initial = self.initial_value();
+        absent::apply(&mut self.history, &initial, &self.reading.read_results);
     }
 
     fn has_plain_values(&self) -> bool {
@@ -194,7 +195,7 @@ impl<'a> Interpretation<'a> {
             questions.extend(initial::question(self.model, &self.history, answers.fields.contains_key(&Role::Key)));
         }
         if self.has_plain_values() {
-            questions.extend(absent::questions(self.model, &self.history, &self.reading));
+            questions.extend(absent::questions(self.model, &self.history, &self.initial_value(), &self.reading));
         }
 
         let other_values = match Object::of_model(self.model) {

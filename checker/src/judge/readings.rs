@@ -270,7 +270,10 @@ impl Search {
 impl Alternative {
     fn describe(&self, first: Standing, other: Standing) -> String {
         let doubts = self.doubts.iter().map(Doubt::to_string).collect::<Vec<_>>().join(", and ");
-        let (answers, first_answers) = (self.answers.to_options(), self.first_answers.to_options());
+        // An initial value that is no answer to a question comes from the user.
+        let init = self.answers.init.clone().filter(|_| self.first_answers.init.is_some());
+        let answers = Reading { init, ..self.answers.clone() }.to_options();
+        let first_answers = self.first_answers.to_options();
         format!("{doubts}; the result is {other} with {answers}, and {first} with {first_answers}")
     }
 }

@@ -4,7 +4,7 @@
 //! may also return its amount, or a constant such as a row count, which is only an acknowledgment.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::inference::is_counter_update;
 use crate::data::update_amount;
@@ -66,14 +66,21 @@ impl<'h> UpdateResults<'h> {
     }
 }
 
-/// Returns whether there are several increments without results, and none has the same amount as another on its key. The
-/// results of Redis's `INCR` look like that.
+/// Returns whether there are several increments without results, whose amounts count up like the results of Redis's `INCR`.
 pub(super) fn may_have_results_as_amounts(history: &History) -> bool {
-    let mut amounts = BTreeSet::new();
-    let updates = history.invoked_operations().filter(|update| is_counter_update(update.f()));
-    let mut known_amounts = updates.filter(|update| !update.argument().is_nil());
-    known_amounts.all(|update| amounts.insert((update.key(), update.argument())))
-        && amounts.len() > 1
+    let mut amounts_by_key: BTreeMap<&Value, Vec<Option<i64>>> = BTreeMap::new();
+    for update in history.invoked_operations().filter(|update| is_counter_update(update.f())) {
+        amounts_by_key.entry(update.key()).or_default().push(update.argument().as_int());
+    }
+
+    // An increment that timed out has no result, and may leave a gap.
+    let counts_up = |amounts: &Vec<Option<i64>>| {
+        let distinct: BTreeSet<i64> = amounts.iter().flatten().copied().collect();
+        let range = distinct.first().zip(distinct.last()).map_or(0, |(first, last)| last.abs_diff(*first));
+        distinct.len() == amounts.iter().flatten().count() && range < amounts.len() as u64
+    };
+    amounts_by_key.values().all(counts_up)
+        && amounts_by_key.values().any(|amounts| amounts.iter().flatten().count() > 1)
         && UpdateResults::find(history).0.is_empty()
 }
 

@@ -74,18 +74,19 @@ fn missing_writes(
     has_steps: bool,
 ) -> Option<&'static str> {
     let is_counter = inference::is_counter(interpretation.model);
+    let initial = interpretation.initial_value();
+    let initial = if is_counter && initial.is_nil() { Value::Int(0) } else { initial };
+    let is_new = |value: &Value| has_value(value) && *value != initial;
     let writes_value = |operation: &Operation<'_>| {
         let argument = operation.argument();
         if has_steps {
             let completed_steps = operation.completion().map_or(&Value::Nil, |completion| completion.value);
-            return [argument, completed_steps]
-                .into_iter()
-                .any(|steps| step_values(steps, &WRITE_STEPS).any(has_value));
+            return [argument, completed_steps].into_iter().any(|steps| step_values(steps, &WRITE_STEPS).any(is_new));
         }
         if is_counter {
             is_counter_update(operation.f())
         } else {
-            VALUE_WRITES.contains(&operation.f()) && has_value(argument)
+            VALUE_WRITES.contains(&operation.f()) && is_new(argument)
         }
     };
     let mut writes = operations.iter().filter(|operation| writes_value(operation));
@@ -94,9 +95,6 @@ fn missing_writes(
     }
 
     // A write with an unknown outcome took effect if a read of a valid history returned something new.
-    let initial = interpretation.initial_value();
-    let initial = if is_counter && initial.is_nil() { Value::Int(0) } else { initial };
-    let is_new = |value: &Value| has_value(value) && *value != initial;
     let observes_write = |operation: &Operation<'_>| match operation.outcome() {
         Outcome::Ok(steps) if has_steps => step_values(steps, &READ_STEPS).any(is_new),
         Outcome::Ok(result) if returns_value(operation.f()) || operation.f() == "drain" => is_new(result),
@@ -106,7 +104,13 @@ fn missing_writes(
     if writes.clone().any(|write| write.outcome() == Outcome::Info) && operations.iter().any(observes_write) {
         return None;
     }
-    Some(if writes.next().is_some() { "no write succeeded" } else { "no operation wrote a value" })
+    Some(if writes.next().is_some() {
+        "no write succeeded"
+    } else if initial.is_nil() || is_counter {
+        "no operation wrote a value"
+    } else {
+        "no operation changed the initial value"
+    })
 }
 
 /// Returns whether `value` holds anything but nil and empty strings.

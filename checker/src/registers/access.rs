@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::happens_before::bad_pattern;
 use crate::data::CLEAR_OPERATION;
+use crate::hash::{HashMap, HashSet};
 use crate::models::register::{Register, RegisterOp, RegisterRet, RegisterSpec};
 use crate::models::{Model, NilReads, Specification};
 use crate::{History, Operation, Outcome, Value, Verdict};
@@ -44,9 +45,9 @@ pub(crate) fn memory_bytes(history: &History) -> usize {
 /// The error is the unknown verdict for a history that cannot be decoded as register operations.
 pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<Access<'h>>, Verdict> {
     let mut specification = RegisterSpec::new(initial.clone());
-    let mut accesses = Vec::new();
     let (mut current_incarnations, mut incarnation_count) = (BTreeMap::new(), 0);
     let operations = history.operations()?;
+    let mut accesses = Vec::with_capacity(operations.len());
     if operations.iter().any(|operation| matches!(operation.f(), "delete" | CLEAR_OPERATION)) {
         specification.nil_reads = NilReads::Absent;
     }
@@ -80,6 +81,9 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
 /// Turns the repeated creates of a value into one write, which all of them observe. The history does not show which of
 /// them stored the value, so that write belongs to no session.
 pub(crate) fn merge_repeated_creates(accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
+    if !accesses.iter().any(Access::is_create) {
+        return accesses;
+    }
     let unique_flags = find_unique_creates(&accesses);
     let last_incarnation = accesses.iter().map(|access| access.incarnation).max().unwrap_or(0);
     let mut created = BTreeSet::new();
@@ -105,11 +109,18 @@ pub(crate) fn merge_repeated_creates(accesses: Vec<Access<'_>>) -> Vec<Access<'_
 /// Prepares accesses for [`find_source_writes`]. Drops the pending writes that were never observed, because they need
 /// not have taken effect.
 pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
-    let observed_values: BTreeSet<(&Value, &Value)> =
-        accesses.iter().filter_map(|access| Some((access.key, access.observed_value()?))).collect();
+    let pending = accesses.iter().filter(|access| access.is_pending());
+    let mut unobserved: HashSet<(&Value, &Value)> =
+        pending.filter_map(|access| Some((access.key, access.written_value()?))).collect();
+    for access in &accesses {
+        if let Some(value) = access.observed_value() {
+            unobserved.remove(&(access.key, value));
+        }
+    }
     let is_observed =
-        |access: &Access<'_>| access.written_value().is_some_and(|new| observed_values.contains(&(access.key, new)));
+        |access: &Access<'_>| access.written_value().is_some_and(|new| !unobserved.contains(&(access.key, new)));
     let keep_flags: Vec<bool> = accesses.iter().map(|access| !access.is_pending() || is_observed(access)).collect();
+    drop(unobserved);
     for (is_unique_create, access) in find_unique_creates(&accesses).into_iter().zip(&mut accesses) {
         access.found_empty = is_unique_create;
     }
@@ -121,7 +132,10 @@ pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Acces
 /// Returns one flag per access, which is true for a create whose value no other access writes, not even a pending one.
 /// Such a create cannot have found its own value.
 fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
-    let mut write_counts: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
+    if !accesses.iter().any(Access::is_create) {
+        return vec![false; accesses.len()];
+    }
+    let mut write_counts: HashMap<(&Value, &Value), usize> = HashMap::default();
     for access in accesses {
         if let Some(new) = access.written_value() {
             *write_counts.entry((access.key, new)).or_default() += 1;
@@ -135,7 +149,8 @@ fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
 /// Returns the position of the write that each access observed. An entry is `None` if the access observed the initial
 /// value or nothing.
 pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, Verdict> {
-    let mut writers: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
+    let mut writers: HashMap<(&Value, &Value), usize> = HashMap::default();
+    writers.reserve(accesses.iter().filter(|access| access.written_value().is_some()).count());
     for (position, access) in accesses.iter().enumerate() {
         if !access.is_fully_described_by_values() {
             let reason = format!(
@@ -170,6 +185,10 @@ pub(crate) fn pass_verdict(accesses: &[Access<'_>]) -> Verdict {
 }
 
 impl Access<'_> {
+    fn is_create(&self) -> bool {
+        matches!(self.op, RegisterOp::Create(_))
+    }
+
     pub(crate) fn is_pending(&self) -> bool {
         self.ret.is_none()
     }

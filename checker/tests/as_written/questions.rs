@@ -52,6 +52,7 @@ fn a_violation_that_no_reading_explains_stands() {
         ("register", "write 1; delete -> true; delete -> true"),
         ("counter", "read -> 0; add 1; read -> 2"),
         ("counter", "add; read -> 5"),
+        ("counter", "add 8; add -3; read -> 2"),
         ("total-queue", "enqueue 1; drain -> []"),
     ] {
         assert_check_output(model, &sequential_history(operations), "invalid", "");

@@ -39,7 +39,9 @@ fn exit_codes_distinguish_valid_invalid_vacuous_and_usage_error() {
             history_with_read_value("1").as_bytes(),
             &["--model", "register", "--engine", engine],
         );
-        assert_eq!((code, output.trim()), (0, "valid: register (2 operations by 2 processes)"), "{engine}");
+        let lines: Vec<&str> = output.lines().collect();
+        assert_eq!((code, lines.len(), lines[0]), (0, 2, "valid: register (2 operations by 2 processes)"), "{engine}");
+        assert!(lines[1].ends_with("history.edn: read as client=process type=type f=f value=value"), "{output}");
         let (code, output) = check_history(
             dir.path(),
             history_with_read_value("2").as_bytes(),
@@ -270,9 +272,10 @@ fn checks_each_manifest_row_and_rejects_paths_outside_its_directory() {
             .expect("the file is written");
         run_command(netsplit().args(["check", "--manifest"]).arg(&manifest_path))
     };
-    let (code, output) =
-        run_check("a.edn,register,nil,edn,invalid,\na.edn,ticket-office,,edn,ok,\na.edn,register,nil,edn,unknown,\n");
-    assert!(code == 0 && output.contains("1 agree, 0 disagree, 1 not scored, 1 with an unsupported model"), "{output}");
+    let (code, output) = run_check("a.edn,register,nil,edn,invalid,\na.edn,register,nil,edn,unknown,\n");
+    assert!(code == 0 && output.contains("1 agree, 0 disagree, 1 not scored"), "{output}");
+    let (code, output) = run_check("a.edn,register,nil,edn,invalid,\na.edn,registr,,edn,ok,\n");
+    assert!(code == 64 && output.contains("row 2: ") && output.contains("did you mean `register`?"), "{output}");
     let (code, output) = run_check("a.edn,register,nil,edn,ok,\n");
     assert!(code == 1 && output.contains("DISAGREE"), "{output}");
     let spreadsheet_export =
@@ -460,6 +463,7 @@ fn a_history_in_which_nothing_was_written_is_inconclusive() {
         (failed_write.replace("READ", "nil"), &["--model", "sequential"], 2),
         (failed_write.replace("READ", "nil"), &["--ladder"], 2),
         (failed_write.replace("READ", "0"), &["--init", "0"], 2),
+        (WRITE_THEN_READ.replace("READ", "1"), &["--init", "1"], 2),
         (failed_write.replace("READ", "0").replace(":write", ":inc"), &["--model", "counter"], 2),
         (failed_write.replace("READ", "[]").replace(":write", ":add"), &["--model", "set-lin"], 2),
         (failed_write.replace("READ", "1"), &["--model", "register"], 1),
@@ -530,4 +534,22 @@ fn increments_that_return_the_count_are_checked_for_linearizability_by_default()
     let table = "start,end,f,value,result\n1,4,inc,1,2\n2,5,inc,1,2\n6,7,read,,2\n";
     let (code, output) = check_history(dir.path(), table.as_bytes(), &[]);
     assert!(code == 1 && output.contains("violates counter-lin"), "{output}");
+}
+
+#[test]
+fn a_question_names_the_option_that_settles_it_and_a_manifest_stores_that_option() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let table = "start,end,f,sku,value\n1,2,write,a,1\n3,4,write,b,2\n5,6,read,a,1\n7,8,read,b,2\n";
+    let (code, output) = check_history(dir.path(), table.as_bytes(), &[]);
+    assert!(code == 2 && output.contains("valid with --field key=sku, and invalid with --field key=none"), "{output}");
+    for (setting, expected_code) in [("key=sku", 0), ("key=none", 1), ("key=skew", 64), ("kye=sku", 64)] {
+        let (code, output) = check_history(dir.path(), table.as_bytes(), &["--field", setting]);
+        assert_eq!(code, expected_code, "{setting}: {output}");
+    }
+
+    let manifest_path = dir.path().join("manifest.csv");
+    let rows = "file,model,fields,expected\nhistory.edn,register,key=sku,ok\nhistory.edn,register,key=none,invalid\n";
+    fs::write(&manifest_path, rows).expect("the file is written");
+    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest_path));
+    assert!(code == 0 && output.contains("2 agree, 0 disagree"), "{output}");
 }
