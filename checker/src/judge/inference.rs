@@ -150,21 +150,19 @@ const TXN_SAMPLE_SIZE: usize = 1000;
 
 impl<'h> HistoryProfile<'h> {
     fn from_history(history: &'h History) -> HistoryProfile<'h> {
-        let mut profile = HistoryProfile { only_returns_ints: true, ..HistoryProfile::default() };
+        let op_names = history.operation_names().take(MAX_OP_NAMES).collect();
+        let mut profile = HistoryProfile { op_names, only_returns_ints: true, ..HistoryProfile::default() };
         let mut sampled_txns = 0;
         let has_tuples = tuples::has_keyed_reads(history) || tuples::counts_by_key(history);
         for event in history.client_events() {
-            let op_name = &*event.f;
-            if profile.op_names.len() < MAX_OP_NAMES && !profile.op_names.contains(&op_name) {
-                profile.op_names.push(op_name);
-            }
+            let op_name = event.f;
             profile.only_returns_ints &= match event.kind {
                 Kind::Ok => matches!(event.value, Value::Int(_)),
                 _ => event.value.is_nil(),
             };
             let value = match event.value.as_list() {
                 Some([_, value]) if has_tuples => value,
-                _ => &event.value,
+                _ => event.value,
             };
             let Value::List(items) = value else {
                 let is_ok = event.kind == Kind::Ok;
@@ -174,8 +172,8 @@ impl<'h> HistoryProfile<'h> {
                 profile.has_map_read |= is_ok && op_name == "read" && is_map && !has_tuples;
                 continue;
             };
-            profile.has_list_read |= op_name == "read" && event.kind == Kind::Ok;
-            profile.has_list_argument |= op_name != "read" && event.kind == Kind::Invoke;
+            profile.has_list_read |= is_read(op_name) && event.kind == Kind::Ok;
+            profile.has_list_argument |= !is_read(op_name) && event.kind == Kind::Invoke;
             if sampled_txns < TXN_SAMPLE_SIZE {
                 let steps = items.iter().filter_map(|item| item.as_list()?.first()?.as_text());
                 profile.step_names.extend(steps);
@@ -214,7 +212,10 @@ impl<'h> HistoryProfile<'h> {
 /// Returns the models that support all operations in `history`, most likely first. The result is empty if no model fits
 /// or the history has no operations.
 pub fn matching_models(history: &History) -> Vec<&'static str> {
-    let profile = HistoryProfile::from_history(history);
+    models_for(history, &HistoryProfile::from_history(history))
+}
+
+fn models_for(history: &History, profile: &HistoryProfile<'_>) -> Vec<&'static str> {
     if profile.op_names.is_empty() {
         return Vec::new();
     }
@@ -236,7 +237,7 @@ pub fn matching_models(history: &History) -> Vec<&'static str> {
         &["kv"]
     } else if profile.has_list_read && !profile.has_list_argument {
         &["set-full", "set", "set-lin", "causal-reverse", "bank"]
-    } else if profile.uses_only(COUNTER_OPS) && returns_counter_values(history, &profile) {
+    } else if profile.uses_only(COUNTER_OPS) && returns_counter_values(history, profile) {
         &["counter-lin", "counter"]
     } else if profile.has_int_read {
         &["register", "counter", "counter-lin"]
@@ -276,13 +277,13 @@ pub fn infer_model(history: &History) -> Option<&'static str> {
     let profile = HistoryProfile::from_history(history);
     let is_read = |name: &&str| matches!(*name, "read" | "r" | "get");
     let names = if profile.transactional_models().is_empty() {
-        profile.op_names
+        profile.op_names.clone()
     } else {
-        profile.step_names.into_iter().collect()
+        profile.step_names.iter().copied().collect()
     };
     // A read may list the written values in any order, so such a list does not imply these models.
     let is_inferable = |model: &&str| !matches!(*model, "causal-reverse" | "comments");
-    let best_match = matching_models(history).first().copied().filter(is_inferable);
+    let best_match = models_for(history, &profile).first().copied().filter(is_inferable);
     // A lock that is acquired twice is either reentrant or broken. Generated numbers may need to increase or only to be
     // unique.
     best_match.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))
@@ -300,7 +301,7 @@ pub fn fits(model: &str, history: &History) -> bool {
 
 /// Returns an operation of `history` that no model has, under that name or an alias.
 pub fn unrecognized_operation(history: &History) -> Option<&str> {
-    HistoryProfile::from_history(history).op_names.into_iter().find(|f| !is_known_operation(f))
+    history.operation_names().find(|f| !is_known_operation(f))
 }
 
 /// Returns whether any model has the operation `op_name`, under that name or an alias.
@@ -317,7 +318,7 @@ fn returns_counter_values(history: &History, profile: &HistoryProfile<'_>) -> bo
 /// Returns whether a process acquired a lock that it already held.
 fn has_reentrant_acquire(history: &History) -> bool {
     let mut holders = BTreeSet::new();
-    history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
+    history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| match event.f {
         "acquire" | "lock" => !holders.insert(event.process),
         _ => {
             holders.remove(&event.process);
@@ -329,7 +330,6 @@ fn has_reentrant_acquire(history: &History) -> bool {
 /// Returns an operation or transaction step in `history` that `model` does not support. If another model supports all
 /// of them, the user probably specified the wrong model.
 pub fn unknown_operation<'h>(model: &str, history: &'h History) -> Option<&'h str> {
-    let profile = HistoryProfile::from_history(history);
     let model = model.strip_prefix("independent-").filter(|inner_model| *inner_model != "register").unwrap_or(model);
     let workload = model.split('/').next().unwrap_or(model);
     let supported_steps: &[&str] = match workload {
@@ -338,9 +338,11 @@ pub fn unknown_operation<'h>(model: &str, history: &'h History) -> Option<&'h st
         "rw-register(session)" => &["w", "r"],
         _ => {
             let model_ops = model_operations(model)?;
-            return profile.op_names.into_iter().find(|f| !is_supported(model_ops, f));
+            return history.operation_names().find(|f| !is_supported(model_ops, f));
         }
     };
+
+    let profile = HistoryProfile::from_history(history);
     let unsupported_step = profile.step_names.iter().find(|step| !supported_steps.contains(step)).copied();
     unsupported_step.or_else(|| {
         if profile.step_names.is_empty() { profile.op_names.iter().find(|f| **f != "txn").copied() } else { None }

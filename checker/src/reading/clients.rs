@@ -5,8 +5,8 @@ use super::settings::word_of;
 use super::table::RowKind;
 use crate::Value;
 use crate::excerpt::quote_name;
-use crate::hash::{HashMap, HashSet};
-use crate::records::{Code, Field};
+use crate::hash::HashSet;
+use crate::records::{Code, CodeMap, Field};
 use crate::vocabulary::roles::Role;
 
 /// The number of clients whose names the description of a reading lists.
@@ -17,7 +17,7 @@ const MAX_LISTED_NAMES: usize = 4;
 pub(super) struct Clients<'r> {
     field: Option<&'r Field>,
     /// The process of each client whose cell is not a plain number.
-    named: HashMap<Code, u64>,
+    named: CodeMap<u64>,
     /// The first few clients whose name is not their process number.
     pub(super) renamed: Vec<(String, u64)>,
     /// A number that is higher than that of any client, unless that overflows.
@@ -41,12 +41,17 @@ impl<'r> Clients<'r> {
 
         let mut numbers = HashSet::default();
         let mut active_names = HashSet::default();
+        let mut seen_clients = CodeMap::default();
         for (row, kind) in kinds.iter().enumerate() {
+            if seen_clients.get(field.code(row)).is_some() {
+                continue;
+            }
             match field.code(row).as_decimal() {
                 Some((number, 0)) => drop(numbers.insert(number)),
                 _ if is_client(row, *kind) => drop(active_names.insert(field.code(row))),
-                _ => {}
+                _ => continue,
             }
+            seen_clients.insert(field.code(row), ());
         }
 
         let mut names: Vec<Code> = active_names.into_iter().filter(|code| !is_nemesis(field, *code)).collect();
@@ -89,7 +94,7 @@ impl<'r> Clients<'r> {
         let code = self.field?.code(row);
         match code.as_decimal() {
             Some((number, 0)) => Some(number),
-            _ => self.named.get(&code).copied(),
+            _ => self.named.get(code).copied(),
         }
     }
 

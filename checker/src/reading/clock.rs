@@ -2,7 +2,7 @@
 //!
 //! The unit only matters next to a duration. Otherwise, times give the order of the events, and are informational.
 
-use super::end_of_time::is_end_of_time;
+use super::end_of_time::{is_end_of_time, is_largest_integer};
 use super::fields::last_part;
 use super::table::Table;
 use super::timestamps::{DateParser, parse_integer};
@@ -49,6 +49,9 @@ impl<'r> Clock<'r> {
     pub(super) fn read(&mut self, row: usize) -> Time {
         let exponent = self.unit.exponent();
         match self.field.code(row).as_decimal() {
+            Some((number, 0)) if !is_largest_integer(number.cast_signed()) => {
+                Time::At(i128::from(number) * i128::from(10_i64.pow(exponent)))
+            }
             Some((digits, scale)) if scale > 0 && digits / 10_u64.saturating_pow(scale) < i32::MAX as u64 => {
                 Time::At(i128::from(digits) * 10_i128.pow(exponent) / 10_i128.pow(scale))
             }
@@ -56,7 +59,6 @@ impl<'r> Clock<'r> {
         }
     }
 
-    #[inline]
     fn parse(&mut self, cell: &Value) -> Time {
         let exponent = self.unit.exponent();
         let nanoseconds = match cell {

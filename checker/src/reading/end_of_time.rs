@@ -34,8 +34,9 @@ pub(super) fn is_end_of_time(time: &Value) -> bool {
 
 /// Returns whether `number` is the largest value of an integer type, even after a conversion to a float.
 #[expect(clippy::cast_precision_loss, reason = "the writer of the file may have rounded the number in the same way")]
-fn is_largest_integer(number: i64) -> bool {
-    is_at_limit(number as f64)
+#[inline]
+pub(super) fn is_largest_integer(number: i64) -> bool {
+    number >= i64::from(i32::MAX) - 1 && is_at_limit(number as f64)
 }
 
 fn is_at_limit(number: f64) -> bool {

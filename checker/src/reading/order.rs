@@ -78,7 +78,10 @@ fn origin_of(earliest: i128) -> i128 {
 }
 
 fn to_duration(nanoseconds: i128) -> Duration {
-    Duration::from_nanos_u128(nanoseconds.try_into().unwrap_or(0).min(Duration::MAX.as_nanos()))
+    match u64::try_from(nanoseconds) {
+        Ok(nanoseconds) => Duration::from_nanos(nanoseconds),
+        Err(_) => Duration::from_nanos_u128(nanoseconds.try_into().unwrap_or(0).min(Duration::MAX.as_nanos())),
+    }
 }
 
 /// How the times of the events compare with the order of their lines. Without times, the indices serve as times.
@@ -222,8 +225,9 @@ impl<'r> Timeline<'r> {
 pub(super) fn has_increasing_indices(table: &Table<'_>) -> bool {
     table.fields.get(Role::Index).is_some_and(|field| {
         let rows = (0..table.len()).filter(|row| table.kinds[*row] != RowKind::Skipped);
-        let indices = rows.map(|row| field.code(row).as_decimal().filter(|(_, scale)| *scale == 0));
-        indices.clone().all(|index| index.is_some()) && indices.is_sorted_by(|first, second| first < second)
+        let mut previous = None;
+        let mut indices = rows.map(|row| field.code(row).as_decimal().filter(|(_, scale)| *scale == 0));
+        indices.all(|index| std::mem::replace(&mut previous, index) < index)
     })
 }
 

@@ -8,8 +8,7 @@ use super::survey::find_words;
 use super::table::{Layout, Table};
 use super::unknown_fields;
 use super::words::{Style, Words};
-use crate::hash::HashMap;
-use crate::records::{Code, Field, FormatError};
+use crate::records::{CodeMap, Field, FormatError};
 use crate::vocabulary::operations::Class;
 use crate::vocabulary::outcomes::{Meaning, parse_change};
 use crate::vocabulary::roles::Role;
@@ -29,7 +28,7 @@ struct WordSource<'r> {
     field: &'r Field,
     style: Style,
     /// The meaning of each word that is not a success.
-    meanings: HashMap<Code, Meaning>,
+    meanings: CodeMap<Meaning>,
 }
 
 /// The type and the value of a completion.
@@ -74,7 +73,7 @@ impl<'t, 'r> Outcomes<'t, 'r> {
 
         let meanings = Words { field: &field.name, style, words: &words }.explain(inference);
         if !meanings.is_empty() {
-            self.sources.push(WordSource { field, style, meanings });
+            self.sources.push(WordSource { field, style, meanings: meanings.into_iter().collect() });
         }
     }
 
@@ -82,7 +81,7 @@ impl<'t, 'r> Outcomes<'t, 'r> {
     #[inline]
     pub(super) fn meaning(&self, row: usize) -> Meaning {
         let meanings = self.sources.iter().filter_map(|source| {
-            let meaning = *source.meanings.get(&source.field.code(row))?;
+            let meaning = *source.meanings.get(source.field.code(row))?;
             let is_word = source.style != Style::Response || self.responses.is_word(source.field, row);
             let applies = meaning != Meaning::Rejected || self.table.class(row) == Class::ConditionalWrite;
             (is_word && applies).then_some(meaning)

@@ -3,8 +3,7 @@
 use super::table::{Layout, RowKind, Table};
 use crate::Value;
 use crate::excerpt::quote_name;
-use crate::hash::HashMap;
-use crate::records::{Code, Field, FormatError};
+use crate::records::{Code, CodeMap, Field, FormatError};
 use crate::vocabulary::roles::Role;
 
 const NO_ROW: u32 = u32::MAX;
@@ -39,12 +38,13 @@ impl Pairing {
             return Ok(Pairing { is_by_client: client.is_some(), ..Pairing::default() });
         }
 
-        let by_client = client.map(|client| Pairing { is_by_client: true, ..pair_by(table, [client, client]) });
+        let by_client = client.map(|client| Pairing { is_by_client: true, ..pair_by(table, client, None) });
         if by_client.as_ref().is_some_and(|pairing| pairing.unpaired.is_none()) {
             return Ok(by_client.unwrap_or_default());
         }
-        let id_fields = id.into_iter().flat_map(|id| [[id, id], [id, client.unwrap_or(id)]]);
-        let by_id = id_fields.map(|fields| pair_by(table, fields)).find(|pairing| pairing.unpaired.is_none());
+        let scopes = [None].into_iter().chain(client.map(Some));
+        let by_id =
+            id.and_then(|id| scopes.map(|scope| pair_by(table, id, scope)).find(|pairing| pairing.unpaired.is_none()));
         by_id.or(by_client).map_or_else(|| pair_by_contents(table), Ok)
     }
 
@@ -65,15 +65,16 @@ impl Pairing {
     }
 }
 
-/// Pairs each completion with the open invocation that has the same cells in `fields`.
-fn pair_by(table: &Table<'_>, fields: [&Field; 2]) -> Pairing {
+/// Pairs each completion with the open invocation that has the same cells in `field` and `scope`.
+fn pair_by(table: &Table<'_>, field: &Field, scope: Option<&Field>) -> Pairing {
     let mut pairing = Pairing::new(table);
-    let mut open_rows: HashMap<[Code; 2], usize> = HashMap::default();
+    let mut open_rows_by_scope: CodeMap<CodeMap<usize>> = CodeMap::default();
     for (row, kind) in table.kinds.iter().enumerate() {
-        let cells = fields.map(|field| field.code(row));
+        let scope = scope.map_or(Code::NIL, |scope| scope.code(row));
+        let open_rows = open_rows_by_scope.get_or_insert_with(scope, CodeMap::default);
         let problem = match kind {
-            RowKind::Invocation => open_rows.insert(cells, row).map(Some),
-            RowKind::Completion => match open_rows.remove(&cells) {
+            RowKind::Invocation => open_rows.insert(field.code(row), row).map(Some),
+            RowKind::Completion => match open_rows.remove(field.code(row)) {
                 Some(invocation) => {
                     pairing.link(invocation, row);
                     None
@@ -83,7 +84,7 @@ fn pair_by(table: &Table<'_>, fields: [&Field; 2]) -> Pairing {
             _ => None,
         };
         if let Some(open_row) = problem {
-            pairing.unpaired.get_or_insert_with(|| unpaired_error(table, fields[0], row, open_row));
+            pairing.unpaired.get_or_insert_with(|| unpaired_error(table, field, row, open_row));
         }
     }
     pairing

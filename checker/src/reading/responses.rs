@@ -157,10 +157,16 @@ impl<'t, 'r> Responses<'t, 'r> {
         let Table { fields, layout, .. } = self.table;
         let field = fields.filled(Role::Result, row);
         let field = field.or_else(|| fields.filled(Role::Value, row).filter(|_| *layout == Layout::Events))?;
+        let invocation = self.table.invocation_of(row);
+        if invocation != row
+            && field.code(invocation) == field.code(row)
+            && self.table.fields.get(Role::Value).is_some_and(|value| std::ptr::eq(value, field))
+        {
+            return None;
+        }
+
         let response = field.value(row);
-        (response != self.table.argument(row)
-            && response != self.table.cell(Role::Value, self.table.invocation_of(row)))
-        .then_some(field)
+        (response != self.table.argument(row) && response != self.table.cell(Role::Value, invocation)).then_some(field)
     }
 
     /// Returns whether the cell of `field`, which is a value or a result, is an outcome word in `row`.

@@ -1,12 +1,10 @@
 //! Collects the distinct words of a field, and the operations on which each word appears.
 
-use std::collections::BTreeMap;
-
 use super::responses::Responses;
 use super::settings::{ANY_WORD, word_of};
 use super::table::Table;
 use crate::Value;
-use crate::records::{Code, Field};
+use crate::records::{Code, CodeMap, Field};
 use crate::vocabulary::operations::Class;
 
 /// The number of words that a question lists. More words are answered together.
@@ -31,10 +29,12 @@ pub(super) fn find_words(
     responses: &Responses<'_, '_>,
     max_words: usize,
 ) -> Option<Vec<Word>> {
-    let mut words: BTreeMap<Code, Word> = BTreeMap::new();
+    let mut words = CodeMap::default();
+    let mut word_count = 0;
     for row in rows {
         let code = field.code(row);
-        let word = words.entry(code).or_insert_with(|| {
+        let word = words.get_or_insert_with(code, || {
+            word_count += 1;
             let value = field.value(row).into_owned();
             Word { code, value, reads: 0, updates: 0, conditional_writes: 0, has_data: false }
         });
@@ -44,11 +44,14 @@ pub(super) fn find_words(
         word.updates += usize::from(class != Class::Read);
         word.conditional_writes += usize::from(class == Class::ConditionalWrite);
         word.has_data = word.has_data || responses.returns_data(row);
-        if words.len() > max_words {
+        if word_count > max_words {
             return None;
         }
     }
-    Some(words.into_values().collect())
+
+    let mut words: Vec<Word> = words.into_values().collect();
+    words.sort_unstable_by_key(|word| word.code);
+    Some(words)
 }
 
 impl Word {

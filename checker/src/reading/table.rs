@@ -11,8 +11,8 @@ use super::settings::word_of;
 use super::{Reading, clock};
 use crate::Value;
 use crate::excerpt::{describe_value, quote_name};
-use crate::hash::{HashMap, HashSet};
-use crate::records::{Code, Field, Format, FormatError, Records};
+use crate::hash::HashSet;
+use crate::records::{CodeMap, Field, Format, FormatError, Records};
 use crate::vocabulary::operations::{self, Class};
 use crate::vocabulary::outcomes::Meaning;
 use crate::vocabulary::roles::Role;
@@ -92,21 +92,25 @@ impl<'r> Table<'r> {
     }
 
     fn read_names(&mut self, stated: &Reading) -> Result<(), FormatError> {
-        for field in self.fields.all(Role::F).iter().rev() {
-            let mut numbers: HashMap<Code, u16> = HashMap::default();
+        for field in self.fields.all(Role::F).to_vec().into_iter().rev() {
+            let mut numbers: CodeMap<u16> = CodeMap::default();
             for row in (0..self.records.len()).filter(|row| !field.is_nil(*row)) {
-                let code = field.code(row);
-                if !numbers.contains_key(&code) {
-                    let too_many = |_| format!("{} has too many names to be the operation", quote_name(&field.name));
-                    let number = u16::try_from(self.names.len()).map_err(too_many);
-                    numbers.insert(code, number.map_err(|reason| self.records.error_at(row, reason))?);
-                    self.names
-                        .push(read_name(field, row, stated).map_err(|reason| self.records.error_at(row, reason))?);
-                }
-                self.name_numbers[row] = numbers[&code];
+                let number = match numbers.get(field.code(row)) {
+                    Some(number) => *number,
+                    None => self.add_name(field, row, stated).map_err(|reason| self.records.error_at(row, reason))?,
+                };
+                numbers.insert(field.code(row), number);
+                self.name_numbers[row] = number;
             }
         }
         Ok(())
+    }
+
+    fn add_name(&mut self, field: &Field, row: usize, stated: &Reading) -> Result<u16, String> {
+        let too_many = |_| format!("{} has too many names to be the operation", quote_name(&field.name));
+        let number = u16::try_from(self.names.len()).map_err(too_many)?;
+        self.names.push(read_name(field, row, stated)?);
+        Ok(number)
     }
 
     fn choose_layout(&mut self) -> Result<(), FormatError> {
@@ -228,6 +232,9 @@ impl<'r> Table<'r> {
         let row = self.invocation_of(row);
         let value = self.cell(Role::Value, row);
         let name = self.name(row);
+        if name.class == Class::Read {
+            return value;
+        }
         if value.is_nil() && (matches!(name.class, Class::Write | Class::Insert) || name.text == "add") {
             let echo = self.pairing.partner(row).map(|completion| self.cell(Role::Value, completion));
             return echo
@@ -267,13 +274,13 @@ fn is_list_of_steps(value: &Value) -> bool {
 fn classify_rows(records: &Records, fields: &Fields<'_>, stated: &Reading) -> Result<Vec<RowKind>, FormatError> {
     const PARTS: [Role; 6] = [Role::F, Role::Key, Role::Value, Role::Result, Role::Start, Role::End];
     let type_field = fields.get(Role::Type);
-    let mut meanings: HashMap<Code, Option<Meaning>> = HashMap::default();
+    let mut meanings: CodeMap<Option<Meaning>> = CodeMap::default();
     let mut kinds = Vec::with_capacity(records.len());
 
     for row in 0..records.len() {
         let meaning = type_field.and_then(|field| {
             let meaning_of_cell = || fields::meaning_of(field, &word_of(&field.value(row)), stated);
-            *meanings.entry(field.code(row)).or_insert_with(meaning_of_cell)
+            *meanings.get_or_insert_with(field.code(row), meaning_of_cell)
         });
         kinds.push(match (meaning, type_field) {
             (Some(Meaning::Invoke), _) => RowKind::Invocation,

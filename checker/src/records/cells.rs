@@ -8,6 +8,10 @@ use crate::Value;
 /// Parses a cell as JSON, EDN or a Python literal if it starts like one, and as plain text otherwise. Fails for a
 /// structure that is malformed.
 pub(super) fn parse_cell<'t>(text: &'t str, context: &mut ReadContext) -> Result<Token<'t>, String> {
+    if let Some(integer) = Cursor::new(text, context).take_simple_int(|_| true) {
+        return Ok(Token::Value(Value::Int(integer)));
+    }
+
     let is_structure = text.starts_with(['[', '{', '(']) || text.starts_with("#{");
     if !is_structure && !text.starts_with(|first: char| first.is_ascii_digit() || matches!(first, '"' | '-')) {
         return Ok(parse_word(text));

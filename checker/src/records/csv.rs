@@ -129,7 +129,8 @@ impl<'t> Row<'t> {
         let mut rest = text;
         loop {
             // Spaces before an opening quote are only padding.
-            let quoted = rest.trim_start_matches(' ').strip_prefix('"');
+            let padding = rest.bytes().take_while(|byte| *byte == b' ').count();
+            let quoted = rest[padding..].strip_prefix('"');
             let mut cell = Cow::Borrowed("");
             if let Some(quoted) = quoted {
                 (cell, rest) = split_quoted(quoted)?;
@@ -137,17 +138,17 @@ impl<'t> Row<'t> {
             }
 
             let (tail, after_cell) = rest.split_at(find_cell_end(rest.as_bytes(), separator));
-            cell += tail;
+            cell = if quoted.is_some() { cell + tail } else { tail.into() };
             if separator == b'|' && cell.contains("\\|") {
                 cell = cell.replace("\\|", "|").into();
             }
             row.cells.push(cell);
 
-            rest = after_cell.strip_prefix("\r\n").or(after_cell.get(1..)).unwrap_or_default();
+            rest = after_cell.get(if after_cell.starts_with("\r\n") { 2 } else { 1 }..).unwrap_or_default();
             if after_cell.is_empty() && quoted.is_none() {
                 row.end = RowEnd::EndOfFile;
             }
-            if !after_cell.starts_with(char::from(separator)) {
+            if after_cell.as_bytes().first() != Some(&separator) {
                 row.length = text.len() - rest.len();
                 return Some(row);
             }

@@ -1,11 +1,13 @@
 //! A cursor over the text of one record. The cursor enforces the memory and nesting limits for all value parsers.
 
+use std::borrow::Cow;
 use std::hash::Hash;
 use std::sync::Arc;
 
 use super::Limits;
 use crate::Value;
 use crate::hash::{HashMap, hash_of};
+use crate::vocabulary::operations::STEP_NAMES;
 
 /// The state shared by all records of a file: the limits, the memory used so far, and the interned values.
 #[derive(Default)]
@@ -71,6 +73,7 @@ impl ReadContext {
     }
 
     /// Charges `bytes` against the memory limit. Returns an error if the limit is exceeded.
+    #[inline]
     pub(crate) fn charge_memory(&mut self, bytes: usize) -> Result<(), String> {
         self.used_bytes = self.used_bytes.saturating_add(bytes as u64);
         if self.used_bytes <= self.limits.memory_bytes {
@@ -139,6 +142,16 @@ impl<'t, 's> Cursor<'t, 's> {
         &self.text[self.offset - len..self.offset]
     }
 
+    /// Consumes the quoted string at the cursor, unless it has an escape or a control character.
+    #[inline]
+    pub(crate) fn take_plain_string(&mut self) -> Option<&'t str> {
+        let content = self.text.get(self.offset + 1..)?;
+        let length = content.bytes().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?;
+        let text = content.get(..length).filter(|_| content.as_bytes()[length] == b'"')?;
+        self.offset += length + 2;
+        Some(text)
+    }
+
     /// Consumes a short decimal integer. This is the fast path for almost all numbers.
     ///
     /// Returns `None` without advancing if the integer is too long, has a leading zero, or is followed by a byte that
@@ -170,11 +183,13 @@ impl<'t, 's> Cursor<'t, 's> {
         Some(if digits_start == 1 { -magnitude } else { magnitude })
     }
 
+    #[cold]
     pub(crate) fn fail<T>(&self, reason: impl Into<String>) -> Result<T, ParseError> {
         Err(ParseError { offset: self.offset, reason: reason.into() })
     }
 
     /// Returns an error that says what was `expected` and what comes next instead.
+    #[cold]
     pub(crate) fn fail_expecting<T>(&self, expected: &str) -> Result<T, ParseError> {
         self.fail(format!("expected {expected}, found {}", self.describe_next()))
     }
@@ -188,6 +203,7 @@ impl<'t, 's> Cursor<'t, 's> {
     }
 
     /// Increases the nesting depth after an opening bracket. Fails if the depth limit is exceeded.
+    #[inline]
     pub(crate) fn enter_nested(&mut self) -> Result<(), ParseError> {
         self.depth += 1;
         if self.depth > self.context.limits.depth {
@@ -224,8 +240,19 @@ impl<'t, 's> Cursor<'t, 's> {
     /// Few histories mix forms. In those that do, each other form becomes a distinct value that keeps its EDN
     /// punctuation.
     pub(crate) fn edn_text_value(&mut self, text: &str, text_kind: EdnTextKind) -> Result<Value, ParseError> {
-        if !self.is_data || text.len() > MAX_INTERNED_BYTES {
-            return self.text_value(text);
+        let text = self.distinguish_edn_text(text, text_kind)?;
+        self.text_value(&text)
+    }
+
+    /// Returns the text of [`Cursor::edn_text_value`].
+    pub(crate) fn distinguish_edn_text<'a>(
+        &mut self,
+        text: &'a str,
+        text_kind: EdnTextKind,
+    ) -> Result<Cow<'a, str>, ParseError> {
+        // The name of a transaction step is the same value in every form.
+        if !self.is_data || text.len() > MAX_INTERNED_BYTES || STEP_NAMES.contains(&text) {
+            return Ok(text.into());
         }
         let first_kind = if let Some(first_kind) = self.context.first_text_kinds.get(text) {
             *first_kind
@@ -234,12 +261,12 @@ impl<'t, 's> Cursor<'t, 's> {
             let text = self.context.intern(text);
             *self.context.first_text_kinds.entry(text).or_insert(text_kind)
         };
-        match text_kind {
-            current_kind if current_kind == first_kind => self.text_value(text),
-            EdnTextKind::Keyword => self.text_value(&format!(":{text}")),
-            EdnTextKind::String => self.text_value(&format!("\"{text}\"")),
-            EdnTextKind::Symbol => self.text_value(&format!("'{text}")),
-        }
+        Ok(match text_kind {
+            current_kind if current_kind == first_kind => text.into(),
+            EdnTextKind::Keyword => format!(":{text}").into(),
+            EdnTextKind::String => format!("\"{text}\"").into(),
+            EdnTextKind::Symbol => format!("'{text}").into(),
+        })
     }
 
     /// Builds a list value. The caller must already have charged the memory for the items.

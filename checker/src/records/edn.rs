@@ -3,9 +3,10 @@
 use std::borrow::Cow;
 
 use super::cursor::{Cursor, ParseError};
-use super::edn_value::{for_each_entry, parse_token};
+use super::edn_value::{for_each_entry, parse_token, skip_comment};
 use super::input::{Input, Syntax};
 use super::{FormatError, Sink, Token};
+use crate::Value;
 
 const HISTORY_KEYWORD: &str = ":history";
 
@@ -56,27 +57,30 @@ fn skip_to_history(input: &mut Input<'_>) -> Result<(), FormatError> {
 fn parse_map(input: &mut Input<'_>, sink: &mut Sink) -> Result<(), FormatError> {
     let line = input.line;
     let used_bytes = sink.context.memory_used();
-    input.parse_form(|text| {
+    let is_discarded = input.parse_form(|text| {
         sink.context.restore_memory_used(used_bytes);
-        let mut cursor = Cursor::new(text, &mut sink.context);
+        let (mut cursor, mut members) = sink.start_record(text);
+        if text.starts_with("#_") {
+            skip_comment(&mut cursor)?;
+            return Ok((true, cursor.offset));
+        }
         if text.starts_with('#') {
             // Skip the tag of a record such as `#jepsen.history.Op{…}`.
             cursor.take_while(|byte| !matches!(byte, b'{' | b'"' | b'[' | b'('));
         }
 
-        let mut cells = Vec::with_capacity(sink.field_order.len());
         for_each_entry(&mut cursor, |cursor| {
-            cells.extend(parse_entry(cursor)?);
-            Ok(())
+            let field = members.take_name(cursor, parse_name)?;
+            let cell = parse_cell(cursor, members.name(field))?;
+            members.push(cursor, field, cell)
         })?;
-        let length = cursor.offset;
-        let is_discarded = text.starts_with("#_");
-        Ok((if is_discarded { Ok(()) } else { sink.add(line, cells) }, length))
-    })?
+        Ok((false, cursor.offset))
+    })?;
+    if is_discarded { Ok(()) } else { sink.finish_record(line) }
 }
 
-/// Parses the name and the cell of a field. Returns `None` for the stack traces and debugging data that Jepsen adds.
-fn parse_entry<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Option<(Cow<'t, str>, Token<'t>)>, ParseError> {
+/// Parses the name of a field, and returns whether a space ends it.
+fn parse_name<'t>(cursor: &mut Cursor<'t, '_>) -> Result<(Cow<'t, str>, bool), ParseError> {
     cursor.is_data = false;
     let name = match parse_token(cursor)? {
         Token::Text(name) => name,
@@ -84,12 +88,21 @@ fn parse_entry<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Option<(Cow<'t, str>, 
         Token::Value(name) => name.as_text().map_or_else(|| name.to_string(), str::to_owned).into(),
     };
 
+    let has_space = cursor.peek() == Some(b' ');
+    cursor.offset += usize::from(has_space);
+    Ok((name, has_space))
+}
+
+/// Parses the cell of the field `name`. The stack traces and debugging data that Jepsen adds become nil.
+#[inline]
+fn parse_cell<'t>(cursor: &mut Cursor<'t, '_>, name: &str) -> Result<Token<'t>, ParseError> {
     let used_bytes = cursor.context.memory_used();
-    cursor.is_data = matches!(&*name, "key" | "value");
-    let cell = parse_token(cursor)?;
-    if matches!((&*name, &cell), ("exception" | "debug", Token::Value(value)) if value.as_map().is_some()) {
-        cursor.context.restore_memory_used(used_bytes);
-        return Ok(None);
+    cursor.is_data = matches!(name, "key" | "value");
+    match parse_token(cursor)? {
+        Token::Value(Value::Map(_)) if matches!(name, "exception" | "debug") => {
+            cursor.context.restore_memory_used(used_bytes);
+            Ok(Token::Value(Value::Nil))
+        }
+        cell => Ok(cell),
     }
-    Ok(Some((name, cell)))
 }

@@ -19,22 +19,32 @@ use crate::vocabulary::operations::STEP_NAMES;
 const NUMBER_TAG: &str = "netsplit/number";
 
 /// Skips whitespace, commas, comments and discarded forms.
+#[inline]
 pub(crate) fn skip_whitespace(cursor: &mut Cursor<'_, '_>) -> Result<(), ParseError> {
     loop {
-        cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n' | b',' | 0x0c));
-        if cursor.peek() == Some(b';') {
-            cursor.take_while(|byte| byte != b'\n');
-        } else if cursor.rest().starts_with(b"#_") {
-            cursor.offset += 2;
-            cursor.enter_nested()?;
-            let memory_before = cursor.context.memory_used();
-            parse_value(cursor)?;
-            cursor.context.restore_memory_used(memory_before);
-            cursor.leave_nested();
-        } else {
-            return Ok(());
+        match cursor.rest() {
+            [b' ' | b'\t' | b'\r' | b'\n' | b',' | 0x0c, ..] => cursor.offset += 1,
+            [b';', ..] | [b'#', b'_', ..] => skip_comment(cursor)?,
+            _ => return Ok(()),
         }
     }
+}
+
+/// Skips the comment or the discarded form at the cursor.
+#[cold]
+pub(super) fn skip_comment(cursor: &mut Cursor<'_, '_>) -> Result<(), ParseError> {
+    if cursor.peek() == Some(b';') {
+        cursor.take_while(|byte| byte != b'\n');
+        return Ok(());
+    }
+
+    cursor.offset += "#_".len();
+    cursor.enter_nested()?;
+    let memory_before = cursor.context.memory_used();
+    parse_value(cursor)?;
+    cursor.context.restore_memory_used(memory_before);
+    cursor.leave_nested();
+    Ok(())
 }
 
 /// Parses the next value.
@@ -46,7 +56,7 @@ pub(crate) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
         Some(b'(') => parse_list(cursor, b')'),
         Some(b'"') => {
             let text = parse_quoted(cursor, |_| false, b'\'')?;
-            text_value(cursor, &text, EdnTextKind::String)
+            cursor.edn_text_value(&text, EdnTextKind::String)
         }
         Some(b'#') => parse_dispatch(cursor),
         Some(b'\\') => parse_character(cursor),
@@ -63,8 +73,21 @@ pub(crate) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
 #[inline]
 pub(super) fn parse_token<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Token<'t>, ParseError> {
     skip_whitespace(cursor)?;
-    if !cursor.is_data && matches!(cursor.rest(), [b':', first, ..] if is_token_byte(*first)) {
-        return Ok(Token::Text(take_token(cursor)[1..].into()));
+    match cursor.rest() {
+        [b':', first, ..] if is_token_byte(*first) => {
+            let name = &take_token(cursor)[1..];
+            if !cursor.is_data {
+                return Ok(Token::Text(name.into()));
+            }
+            return cursor.distinguish_edn_text(name, EdnTextKind::Keyword).map(Token::Text);
+        }
+        [b'"', ..] if let Some(text) = cursor.take_plain_string() => {
+            return cursor.distinguish_edn_text(text, EdnTextKind::String).map(Token::Text);
+        }
+        [b'0'..=b'9', ..] if let Some(integer) = cursor.take_simple_int(is_token_byte) => {
+            return Ok(Token::Value(Value::Int(integer)));
+        }
+        _ => {}
     }
     parse_value(cursor).map(Token::Value)
 }
@@ -163,8 +186,10 @@ fn take_token<'t>(cursor: &mut Cursor<'t, '_>) -> &'t str {
     cursor.take_while(is_token_byte)
 }
 
+#[inline]
 fn is_token_byte(byte: u8) -> bool {
-    !matches!(byte, 0..=b' ' | b',' | b';' | b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | 0x7f)
+    byte.is_ascii_lowercase()
+        || !matches!(byte, 0..=b' ' | b',' | b';' | b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | 0x7f)
 }
 
 fn parse_character(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
@@ -211,15 +236,10 @@ fn parse_atom(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
         },
         _ => match token.strip_prefix(':') {
             Some("") => error_at_start("a keyword has no name".to_owned()),
-            Some(name) => text_value(cursor, name, EdnTextKind::Keyword),
-            None => text_value(cursor, token, EdnTextKind::Symbol),
+            Some(name) => cursor.edn_text_value(name, EdnTextKind::Keyword),
+            None => cursor.edn_text_value(token, EdnTextKind::Symbol),
         },
     }
-}
-
-/// Builds a text value. The name of a transaction step is the same value whether it is a keyword, a string or a symbol.
-fn text_value(cursor: &mut Cursor<'_, '_>, text: &str, text_kind: EdnTextKind) -> Result<Value, ParseError> {
-    if STEP_NAMES.contains(&text) { cursor.text_value(text) } else { cursor.edn_text_value(text, text_kind) }
 }
 
 /// Parses a number. Returns `Ok` for an integer that fits in an `i64`, `Err` with the text for any other number, and

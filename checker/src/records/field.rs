@@ -60,7 +60,14 @@ impl Code {
         self.0 >> TAG_BITS
     }
 
+    /// Returns the code as a number, if that is less than `bound`.
+    #[inline]
+    pub(super) fn below(self, bound: usize) -> Option<usize> {
+        usize::try_from(self.0).ok().filter(|number| *number < bound)
+    }
+
     /// Returns the digits of a number that the code holds itself, and how many of them follow the decimal point.
+    #[inline]
     pub(crate) fn as_decimal(self) -> Option<(u64, u32)> {
         match self.tag() {
             TAG_INTEGER => Some((self.payload(), 0)),
@@ -80,15 +87,6 @@ enum Codes {
 }
 
 impl Codes {
-    fn len(&self) -> usize {
-        match self {
-            Codes::Bytes(codes) => codes.len(),
-            Codes::Shorts(codes) => codes.len(),
-            Codes::Words(codes) => codes.len(),
-            Codes::Longs(codes) => codes.len(),
-        }
-    }
-
     #[inline]
     fn get(&self, row: usize) -> Option<u64> {
         match self {
@@ -135,8 +133,14 @@ impl Codes {
 pub(crate) struct Field {
     pub(crate) name: String,
     codes: Codes,
+    /// The length of `codes`.
+    row_count: usize,
     /// The values that do not fit a code. The first one is nil.
     stored: Vec<Value>,
+    /// The bytes of the stored values that [`Field::set_code`] has not reported yet.
+    new_bytes: usize,
+    /// The texts that fit a word. See [`pack`].
+    word_codes: HashMap<u64, Code>,
     text_codes: HashMap<Arc<str>, Code>,
     other_scalar_codes: HashMap<Value, Code>,
 }
@@ -146,38 +150,45 @@ impl Field {
         Field {
             name: name.to_owned(),
             codes: Codes::Bytes(Vec::new()),
+            row_count: 0,
             stored: vec![Value::Nil],
+            new_bytes: 0,
+            word_codes: HashMap::default(),
             text_codes: HashMap::default(),
             other_scalar_codes: HashMap::default(),
         }
     }
 
     /// Returns whether the cell of `row`, or of a later row, has been set.
+    #[inline]
     pub(crate) fn has_row(&self, row: usize) -> bool {
-        row < self.codes.len()
+        row < self.row_count
     }
 
-    /// Sets the cell of `row`, which must follow every row that has been set. Returns the bytes that this may take.
-    #[inline]
-    pub(crate) fn set(&mut self, row: usize, token: Token<'_>) -> usize {
-        let stored_count = self.stored.len();
+    /// Sets the cell of `row`, which must follow every row that has been set.
+    pub(crate) fn set(&mut self, row: usize, token: Token<'_>) {
         let code = self.encode(token);
+        self.set_code(row, code);
+    }
+
+    /// Like [`Field::set`], for an encoded cell. Returns the bytes that the field has grown by since the last call.
+    #[inline]
+    pub(super) fn set_code(&mut self, row: usize, code: Code) -> usize {
         if code == Code::NIL {
             return 0;
         }
 
-        let skipped_rows = row - self.codes.len();
+        let skipped_rows = row - self.row_count;
         for _ in 0..skipped_rows {
             self.codes.push(Code::NIL.0);
         }
         self.codes.push(code.0);
-
-        let text_bytes = self.stored[stored_count..].first().map(|new| new.as_text().map_or(0, str::len));
-        (skipped_rows + 1) * size_of::<Code>() + text_bytes.map_or(0, |bytes| bytes + 4 * size_of::<Value>())
+        self.row_count = row + 1;
+        (skipped_rows + 1) * size_of::<Code>() + std::mem::take(&mut self.new_bytes)
     }
 
     #[inline]
-    fn encode(&mut self, token: Token<'_>) -> Code {
+    pub(super) fn encode(&mut self, token: Token<'_>) -> Code {
         match token {
             Token::Value(Value::Nil) => Code::NIL,
             Token::Value(Value::Int(number)) => {
@@ -189,17 +200,26 @@ impl Field {
             Token::Number(text) => self.encode_number(text),
             Token::Value(Value::Number(text)) => self.encode_number(&text),
             Token::Value(flag @ Value::Bool(_)) => self.encode_scalar(flag),
-            Token::Value(collection) => store(&mut self.stored, collection),
+            Token::Value(collection) => self.store(collection),
         }
     }
 
+    #[inline]
     fn encode_text(&mut self, text: &str) -> Code {
-        if let Some(code) = self.text_codes.get(text) {
-            return *code;
-        }
-        let text = Arc::<str>::from(text);
-        let code = store(&mut self.stored, Value::Text(Arc::clone(&text)));
-        self.text_codes.insert(text, code);
+        let code = match pack(text) {
+            Some(word) => self.word_codes.get(&word),
+            None => self.text_codes.get(text),
+        };
+        code.copied().unwrap_or_else(|| self.store_text(text))
+    }
+
+    fn store_text(&mut self, text: &str) -> Code {
+        let shared = Arc::<str>::from(text);
+        let code = self.store(Value::Text(Arc::clone(&shared)));
+        match pack(text) {
+            Some(word) => self.word_codes.insert(word, code),
+            None => self.text_codes.insert(shared, code),
+        };
         code
     }
 
@@ -208,7 +228,18 @@ impl Field {
     }
 
     fn encode_scalar(&mut self, value: Value) -> Code {
-        *self.other_scalar_codes.entry(value).or_insert_with_key(|value| store(&mut self.stored, value.clone()))
+        if let Some(code) = self.other_scalar_codes.get(&value) {
+            return *code;
+        }
+        let code = self.store(value.clone());
+        self.other_scalar_codes.insert(value, code);
+        code
+    }
+
+    fn store(&mut self, value: Value) -> Code {
+        self.new_bytes += value.as_text().map_or(0, str::len) + 4 * size_of::<Value>();
+        self.stored.push(value);
+        Code((self.stored.len() as u64 - 1) << TAG_BITS)
     }
 
     #[inline]
@@ -223,7 +254,7 @@ impl Field {
 
     /// Returns whether every cell is nil.
     pub(crate) fn is_empty(&self) -> bool {
-        self.codes.len() == 0
+        self.row_count == 0
     }
 
     #[inline]
@@ -254,19 +285,22 @@ impl Field {
 
     /// Returns the first row whose cell is `code`.
     pub(crate) fn first_row_of(&self, code: Code) -> usize {
-        (0..self.codes.len()).find(|row| self.code(*row) == code).unwrap_or_default()
+        (0..self.row_count).find(|row| self.code(*row) == code).unwrap_or_default()
     }
 }
 
-fn store(stored: &mut Vec<Value>, value: Value) -> Code {
-    stored.push(value);
-    Code((stored.len() as u64 - 1) << TAG_BITS)
+/// Returns a text of up to seven bytes and its length as one word, which is faster to hash and to compare.
+#[inline]
+fn pack(text: &str) -> Option<u64> {
+    let append = |word: u64, byte: u8| word << 8 | u64::from(byte);
+    (text.len() < size_of::<u64>()).then(|| text.bytes().fold(text.len() as u64, append))
 }
 
 fn position_of(code: Code) -> usize {
     usize::try_from(code.payload()).expect("the code was made from a position")
 }
 
+#[cold]
 fn format_fraction(digits: u64, scale: usize) -> Value {
     let mut text = format!("{digits:0width$}", width = scale + 1);
     text.insert(text.len() - scale, '.');

@@ -1,9 +1,8 @@
 //! Parses JSON histories: an array of objects, optionally nested in an object, or a stream of objects.
 
-use super::cursor::Cursor;
 use super::input::{Input, Syntax};
 use super::json_scan::{HISTORY_FIELD_NAMES, find_array};
-use super::json_value::{for_each_member, parse_token};
+use super::json_value::{parse_member_name, parse_sequence, parse_token};
 use super::{FormatError, Sink, dbcop, logfmt};
 
 const EXPECTED_OBJECT: &str = "expected an object for an operation";
@@ -76,15 +75,13 @@ fn parse_object(input: &mut Input<'_>, sink: &mut Sink) -> Result<(), FormatErro
     let used_bytes = sink.context.memory_used();
     input.parse_form(|text| {
         sink.context.restore_memory_used(used_bytes);
-        let mut cursor = Cursor::new(text, &mut sink.context);
-        cursor.decode_escapes = sink.records.is_native;
-
-        let mut cells = Vec::with_capacity(sink.field_order.len());
-        for_each_member(&mut cursor, |cursor, name| {
-            cells.push((name, parse_token(cursor)?));
-            Ok(())
+        let (mut cursor, mut members) = sink.start_record(text);
+        parse_sequence(&mut cursor, b'}', |cursor| {
+            let field = members.take_name(cursor, |cursor| Ok((parse_member_name(cursor)?, true)))?;
+            let cell = parse_token(cursor)?;
+            members.push(cursor, field, cell)
         })?;
-        let length = cursor.offset;
-        Ok((sink.add(line, cells), length))
-    })?
+        Ok(((), cursor.offset))
+    })?;
+    sink.finish_record(line)
 }

@@ -18,8 +18,11 @@ const MAP_ESCAPE_KEY: &str = "$map";
 const NUMBER_ESCAPE_KEY: &str = "$number";
 const INFINITY: &str = "Infinity";
 
+#[inline]
 fn skip_whitespace(cursor: &mut Cursor<'_, '_>) {
-    cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
+    while matches!(cursor.peek(), Some(b' ' | b'\t' | b'\r' | b'\n')) {
+        cursor.offset += 1;
+    }
 }
 
 /// Parses the next value and skips the whitespace around it.
@@ -43,14 +46,22 @@ pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
 }
 
 /// Like [`parse_value`], for the cell of a record.
-#[inline]
+#[inline(always)]
 pub(super) fn parse_token<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Token<'t>, ParseError> {
     skip_whitespace(cursor);
     Ok(match cursor.peek() {
-        Some(b'"') => Token::Text(parse_string(cursor)?),
-        Some(b'-' | b'0'..=b'9') => {
-            parse_number(cursor)?.map_or_else(Token::Number, |integer| Token::Value(Value::Int(integer)))
+        Some(b'"') => Token::Text(match cursor.take_plain_string() {
+            Some(text) => text.into(),
+            None => parse_string(cursor)?,
+        }),
+        Some(b'n') if cursor.rest().starts_with(b"null") => {
+            cursor.offset += "null".len();
+            Token::Value(Value::Nil)
         }
+        Some(b'-' | b'0'..=b'9') => match cursor.take_simple_int(is_number_byte) {
+            Some(integer) => Token::Value(Value::Int(integer)),
+            None => parse_number(cursor)?.map_or_else(Token::Number, |integer| Token::Value(Value::Int(integer))),
+        },
         _ => Token::Value(parse_value(cursor)?),
     })
 }
@@ -163,17 +174,25 @@ pub(super) fn for_each_member<'t, 's>(
         return cursor.fail_expecting("`{`");
     }
     parse_sequence(cursor, b'}', |cursor| {
-        let name = parse_string(cursor)?;
-        skip_whitespace(cursor);
-        if cursor.peek() != Some(b':') {
-            return cursor.fail_expecting("`:`");
-        }
-        cursor.offset += 1;
+        let name = parse_member_name(cursor)?;
         on_member(cursor, name)
     })
 }
 
-fn parse_sequence<'t, 's>(
+/// Parses a name and its colon.
+pub(super) fn parse_member_name<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
+    let name = parse_string(cursor)?;
+    skip_whitespace(cursor);
+    if cursor.peek() != Some(b':') {
+        return cursor.fail_expecting("`:`");
+    }
+    cursor.offset += 1;
+    Ok(name)
+}
+
+/// Parses the items between the bracket at the cursor and `closing_bracket`.
+#[inline]
+pub(super) fn parse_sequence<'t, 's>(
     cursor: &mut Cursor<'t, 's>,
     closing_bracket: u8,
     mut parse_item: impl FnMut(&mut Cursor<'t, 's>) -> Result<(), ParseError>,
@@ -198,10 +217,12 @@ fn parse_sequence<'t, 's>(
     Ok(())
 }
 
+fn is_number_byte(byte: u8) -> bool {
+    matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E')
+}
+
 /// Parses a number. The inner result is `Err` with the text of any number that is not an `i64`.
-#[inline]
 fn parse_number<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Result<i64, &'t str>, ParseError> {
-    let is_number_byte = |byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E');
     if let Some(n) = cursor.take_simple_int(is_number_byte) {
         return Ok(Ok(n));
     }

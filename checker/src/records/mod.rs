@@ -6,6 +6,7 @@
 
 mod awdit;
 mod cells;
+mod code_map;
 mod csv;
 pub(crate) mod cursor;
 mod dbcop;
@@ -25,24 +26,21 @@ mod logfmt;
 mod other_files;
 mod plume;
 mod sessions;
+mod sink;
 mod unpack;
 
 use std::io::BufRead;
 
+pub(crate) use self::code_map::CodeMap;
 use self::cursor::ReadContext;
 pub(crate) use self::field::{Code, Field, Token};
 pub use self::format::{Format, FormatError, Limits};
 use self::input::Input;
+use self::sink::Sink;
 use crate::hash::HashMap;
 
 /// The fields of netsplit's own formats, in the order in which it writes them.
 pub(crate) const NATIVE_FIELDS: [&str; 9] = ["index", "time", "process", "node", "type", "f", "key", "value", "error"];
-
-/// The maximum number of fields. A file with more uses the names of fields as data.
-const MAX_FIELDS: usize = 1024;
-
-/// The estimated memory that the events of one record take in a history.
-const RECORD_BYTES: usize = 96;
 
 /// The rows of a table, or the objects of a log, as fields of cells.
 #[derive(Clone, Debug)]
@@ -73,8 +71,7 @@ impl Records {
         let format = format.or_else(|| detect::detect(input.rest()));
         let format = format.ok_or_else(|| FormatError::new(1, detect::unknown_format_message(input.rest())))?;
 
-        let mut sink =
-            Sink { records: Records::new(format), context: ReadContext::new(limits), field_order: Vec::new() };
+        let mut sink = Sink::new(Records::new(format), ReadContext::new(limits));
         let parse = match format {
             Format::Jsonl | Format::Ndjson => json::parse_lines,
             Format::Json => json::parse_array,
@@ -129,6 +126,7 @@ impl Records {
     }
 
     /// Appends a record without cells that starts on `line`, and returns its row.
+    #[inline]
     pub(crate) fn add_row(&mut self, line: u64) -> usize {
         let (jump_row, jump_line) = self.line_jumps.last().unwrap_or(&(0, 1));
         if jump_line + (self.len - jump_row) as u64 != line {
@@ -148,53 +146,5 @@ impl Records {
     /// Returns an error about a record.
     pub(crate) fn error_at(&self, row: usize, reason: impl Into<String>) -> FormatError {
         FormatError::new(self.line_of(row), reason)
-    }
-}
-
-/// Collects records within the limits.
-struct Sink {
-    records: Records,
-    context: ReadContext,
-    /// The field of each cell of the previous record. The next record nearly always has the same order.
-    field_order: Vec<usize>,
-}
-
-impl Sink {
-    /// Appends the record that starts on `line`.
-    fn add<'t>(
-        &mut self,
-        line: u64,
-        cells: impl IntoIterator<Item = (impl AsRef<str>, Token<'t>)>,
-    ) -> Result<(), FormatError> {
-        let row = self.records.add_row(line);
-        let mut bytes = RECORD_BYTES;
-        for (position, (name, token)) in cells.into_iter().enumerate() {
-            let name = name.as_ref();
-            let number = self.find_field(position, name).map_err(|reason| FormatError::new(line, reason))?;
-            let field = &mut self.records.fields[number];
-            if field.has_row(row) {
-                let name = crate::excerpt::quote_name(name);
-                return Err(FormatError::new(line, format!("duplicate field {name}")));
-            }
-            bytes += field.set(row, token);
-        }
-        self.context.charge_memory(bytes).map_err(|reason| FormatError::new(line, reason))
-    }
-
-    #[inline]
-    fn find_field(&mut self, position: usize, name: &str) -> Result<usize, String> {
-        if let Some(&number) = self.field_order.get(position)
-            && self.records.fields[number].name == name
-        {
-            return Ok(number);
-        }
-
-        let number = self.records.field_number(name);
-        if number >= MAX_FIELDS {
-            return Err(format!("the records have more than {MAX_FIELDS} different fields"));
-        }
-        self.field_order.resize(self.field_order.len().max(position + 1), number);
-        self.field_order[position] = number;
-        Ok(number)
     }
 }
