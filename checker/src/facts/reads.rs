@@ -6,7 +6,7 @@
 use super::ReadEvidence;
 use super::faults::Load;
 use crate::data::{Access, DataType, NEVER, acknowledged_at, for_each_access};
-use crate::hash::HashMap;
+use crate::hash::{HashMap, HashSet};
 use crate::{Operation, Value};
 
 /// What the reads of a history could have revealed.
@@ -113,9 +113,12 @@ impl<'h> Keys<'_, 'h> {
             return;
         }
 
-        for operation in operations {
+        // This avoids hashing the key of nearly every write.
+        let early_values: HashSet<&Value> = early_reads.keys().map(|(_, value)| *value).collect();
+        for operation in operations.iter().filter(|operation| operation.f() != "read") {
             for_each_access(self.kind, self.initial, operation, |key, access| {
                 if let Access::Write { value, .. } = access
+                    && early_values.contains(value)
                     && let Some(read) = early_reads.get_mut(&(key, value))
                 {
                     if operation.f() == "create" { read.creates += 1 } else { read.other_writes += 1 }

@@ -1,87 +1,93 @@
-//! A column of integers that takes no more memory than its contents need.
+//! Columns of integers, with one integer for each position in a history. Reading a column never panics.
 
-/// One integer for each position, which is 0 until it is set. The cells are as wide as the largest integer requires, and
-/// the zeros at the end are not stored, so an unused column is empty.
-#[derive(Clone)]
-pub(super) enum Column {
-    U8(Vec<u8>),
-    U16(Vec<u16>),
-    U32(Vec<u32>),
-    U64(Vec<u64>),
-}
+/// A column in which every integer is 0 until it is set. The zeros at the end are not stored, so an unused column is empty.
+#[derive(Clone, Default)]
+pub(super) struct SparseColumn<T>(Vec<T>);
 
-impl Default for Column {
-    fn default() -> Column {
-        Column::U8(Vec::new())
-    }
-}
-
-impl Column {
-    /// Returns the integer at `position`.
+impl<T: Copy + Default + PartialEq> SparseColumn<T> {
     #[inline]
-    pub(super) fn get(&self, position: usize) -> u64 {
-        match self {
-            Column::U8(cells) if position < cells.len() => cells[position].into(),
-            Column::U16(cells) if position < cells.len() => cells[position].into(),
-            Column::U32(cells) if position < cells.len() => cells[position].into(),
-            Column::U64(cells) if position < cells.len() => cells[position],
-            _ => 0,
+    pub(super) fn get(&self, position: usize) -> T {
+        if position < self.0.len() { self.0[position] } else { T::default() }
+    }
+
+    #[inline]
+    pub(super) fn set(&mut self, position: usize, number: T) {
+        if position < self.0.len() {
+            self.0[position] = number;
+        } else if number != T::default() {
+            self.append(position, number);
         }
     }
 
-    /// Like [`Column::get`], for a column of indices or counts.
+    #[inline(never)]
+    fn append(&mut self, position: usize, number: T) {
+        self.0.resize(position, T::default());
+        self.0.push(number);
+    }
+}
+
+/// An integer type that holds the low bits of a `u64`.
+pub(super) trait LowBits: Copy + Default + Into<u64> {
+    const BITS: u32;
+
+    fn from_low_bits(number: u64) -> Self;
+}
+
+macro_rules! impl_low_bits {
+    ($($integer:ty),*) => {$(
+        impl LowBits for $integer {
+            const BITS: u32 = <$integer>::BITS;
+
+            #[inline]
+            #[expect(clippy::cast_possible_truncation, reason = "the column stores the high bits separately")]
+            fn from_low_bits(number: u64) -> $integer {
+                number as $integer
+            }
+        }
+    )*};
+}
+
+impl_low_bits!(u8, u16, u32);
+
+/// A column of `u64` that takes only the memory of `T` while all integers fit `T`.
+#[derive(Clone, Default)]
+pub(super) struct Column<T> {
+    low_bits: Vec<T>,
+    high_bits: SparseColumn<u64>,
+}
+
+impl<T: LowBits> Column<T> {
+    pub(super) fn with_capacity(capacity: usize) -> Column<T> {
+        Column { low_bits: Vec::with_capacity(capacity), high_bits: SparseColumn::default() }
+    }
+
     #[inline]
-    #[expect(clippy::cast_possible_truncation, reason = "`set_usize` stored the cell")]
+    pub(super) fn get(&self, position: usize) -> u64 {
+        let low_bits = if position < self.low_bits.len() { self.low_bits[position].into() } else { 0 };
+        self.high_bits.get(position) << T::BITS | low_bits
+    }
+
+    #[inline]
+    pub(super) fn push(&mut self, number: u64) {
+        if number >> T::BITS != 0 {
+            self.high_bits.append(self.low_bits.len(), number >> T::BITS);
+        }
+        self.low_bits.push(T::from_low_bits(number));
+    }
+
+    /// Replaces an integer. Panics if the position is out of range.
+    #[inline]
+    pub(super) fn set(&mut self, position: usize, number: u64) {
+        self.low_bits[position] = T::from_low_bits(number);
+        self.high_bits.set(position, number >> T::BITS);
+    }
+
+    /// Like [`Column::get`], for a column of IDs or distances.
+    #[inline]
+    #[expect(clippy::cast_possible_truncation, reason = "the integer was a `usize` when it was stored")]
     pub(super) fn get_usize(&self, position: usize) -> usize {
         self.get(position) as usize
     }
-
-    /// Replaces the integer at `position`.
-    #[inline]
-    pub(super) fn set(&mut self, position: usize, number: u64) {
-        let fits = match self {
-            Column::U8(cells) => store(cells, position, number),
-            Column::U16(cells) => store(cells, position, number),
-            Column::U32(cells) => store(cells, position, number),
-            Column::U64(cells) => store(cells, position, number),
-        };
-        if !fits {
-            self.widen_and_set(position, number);
-        }
-    }
-
-    /// Like [`Column::set`], for a column of indices or counts.
-    #[inline]
-    pub(super) fn set_usize(&mut self, position: usize, number: usize) {
-        self.set(position, number as u64);
-    }
-
-    #[cold]
-    fn widen_and_set(&mut self, position: usize, number: u64) {
-        *self = match self {
-            Column::U8(cells) => Column::U16(cells.iter().map(|&cell| cell.into()).collect()),
-            Column::U16(cells) => Column::U32(cells.iter().map(|&cell| cell.into()).collect()),
-            Column::U32(cells) => Column::U64(cells.iter().map(|&cell| cell.into()).collect()),
-            Column::U64(_) => unreachable!("every number fits the widest cells"),
-        };
-        self.set(position, number);
-    }
-}
-
-/// Stores `number` at `position` if it fits a cell, and returns whether it does.
-#[inline]
-fn store<T: TryFrom<u64> + Copy + Default>(cells: &mut Vec<T>, position: usize, number: u64) -> bool {
-    let Ok(cell) = T::try_from(number) else { return false };
-
-    if position < cells.len() {
-        cells[position] = cell;
-    } else if number != 0 {
-        while cells.len() < position {
-            cells.push(T::default());
-        }
-        cells.push(cell);
-    }
-    true
 }
 
 #[cfg(test)]
@@ -89,19 +95,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keeps_every_number_when_it_widens() {
-        let numbers = [0, 1, 255, 256, 65_535, 65_536, u32::MAX.into(), 1 << 32, u64::MAX, 0];
-        let mut column = Column::default();
+    fn keeps_numbers_that_do_not_fit_the_low_bits() {
+        let mut numbers = [0, 1, 255, 256, 0, u32::MAX.into(), 1 << 32, u64::MAX, 0];
+        let mut column = Column::<u8>::default();
+        for number in numbers {
+            column.push(number);
+        }
+        assert_eq!(std::array::from_fn(|position| column.get(position)), numbers);
+
+        numbers.reverse();
         for (position, number) in numbers.into_iter().enumerate() {
             column.set(position, number);
-            assert!((0..=position).all(|earlier| column.get(earlier) == numbers[earlier]), "{number}");
         }
+        assert_eq!(std::array::from_fn(|position| column.get(position)), numbers);
     }
 
     #[test]
-    fn stays_empty_while_every_number_is_zero() {
-        let mut column = Column::default();
+    fn a_sparse_column_stays_empty_while_every_number_is_zero() {
+        let mut column = SparseColumn::default();
         column.set(1000, 0);
-        assert!(matches!(&column, Column::U8(cells) if cells.is_empty()));
+        assert_eq!(column.0, [0_u32; 0]);
     }
 }

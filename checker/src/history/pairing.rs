@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::column::Column;
-use super::{History, to_u32};
+use super::{History, Kind, to_u32};
 use crate::hash::HashMap;
 
 /// An error that explains why the events of a history cannot be paired into operations.
@@ -41,11 +41,11 @@ pub enum PairingError {
     },
 }
 
-/// The pairs among the client events so far. Every event is identified by its position.
+/// The pairs among the events so far. Every event is identified by its position.
 #[derive(Clone, Default)]
 pub(super) struct Pairing {
     /// The distance from each event to the other event of its operation, or 0 if there is no such event.
-    distances: Column,
+    distances: Column<u16>,
     /// Every process that has an event, with its open invocations.
     processes: HashMap<u64, Option<OpenInvocations>>,
     /// Maps an open invocation to the next invocation of its process.
@@ -82,10 +82,22 @@ impl Unpaired {
 }
 
 impl Pairing {
-    /// Records an invocation.
+    /// Records the next event. `process` is `None` unless the event is a client's. For a completion, returns the position
+    /// of its invocation.
     #[inline]
-    pub(super) fn invoke(&mut self, position: usize, process: u64, time: Duration) {
+    pub(super) fn push(&mut self, position: usize, process: Option<u64>, kind: Kind, time: Duration) -> Option<usize> {
+        match process {
+            None => self.distances.push(0),
+            Some(process) if kind == Kind::Invoke => self.invoke(position, process, time),
+            Some(process) => return self.complete(position, process, time),
+        }
+        None
+    }
+
+    #[inline]
+    fn invoke(&mut self, position: usize, process: u64, time: Duration) {
         let position = to_u32(position);
+        self.distances.push(0);
         self.invocation_count += 1;
 
         match self.processes.entry(process).or_default() {
@@ -97,11 +109,11 @@ impl Pairing {
         }
     }
 
-    /// Records a completion, and returns the position of its invocation.
     #[inline]
-    pub(super) fn complete(&mut self, position: usize, process: u64, time: Duration) -> Option<usize> {
+    fn complete(&mut self, position: usize, process: u64, time: Duration) -> Option<usize> {
         let queue = self.processes.entry(process).or_default();
         let Some(OpenInvocations { mut oldest, newest }) = queue.take() else {
+            self.distances.push(0);
             Unpaired { position: to_u32(position), open: None }.keep_if_first(&mut self.first_unpaired);
             return None;
         };
@@ -118,8 +130,9 @@ impl Pairing {
         }
 
         let invoked_at = oldest as usize;
-        self.distances.set_usize(invoked_at, position - invoked_at);
-        self.distances.set_usize(position, position - invoked_at);
+        let distance = (position - invoked_at) as u64;
+        self.distances.set(invoked_at, distance);
+        self.distances.push(distance);
         Some(invoked_at)
     }
 

@@ -7,7 +7,7 @@ use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
 
-use super::column::Column;
+use super::column::{Column, SparseColumn};
 use super::pairing::Pairing;
 use super::tables::{Interner, UseCounts, Values, value_by_id};
 use super::{Actor, Event, Kind, NO_POSITION, Operation, PairingError, Span, Value, to_u32};
@@ -35,19 +35,19 @@ use crate::hash::HashSet;
 pub struct History {
     tags: Vec<Tag>,
     /// The difference between each index and its position.
-    index_offsets: Column,
-    seconds: Column,
-    subsecond_nanos: Column,
+    index_offsets: SparseColumn<u64>,
+    seconds: Column<u16>,
+    subsecond_nanos: Column<u32>,
     /// The process number of a client, or the ID of another actor in `labels`.
-    actors: Column,
+    actors: Column<u16>,
     /// Optional IDs in `labels`.
-    node_ids: Column,
+    node_ids: SparseColumn<u32>,
     /// The ID of `f` in `operation_names` for a client, or in `labels` for another actor.
-    f_ids: Column,
-    key_ids: Column,
-    value_ids: Column,
+    f_ids: Column<u8>,
+    key_ids: Column<u16>,
+    value_ids: Column<u32>,
     /// Optional IDs in `labels`.
-    error_ids: Column,
+    error_ids: SparseColumn<u32>,
 
     operation_names: Interner<String>,
     /// All other strings.
@@ -78,10 +78,18 @@ pub struct HistorySize {
 }
 
 impl History {
-    /// Creates an empty history that expects this many events. The columns still grow on demand, because their widths
-    /// depend on the events.
+    /// Creates an empty history with room for this many events.
     pub fn with_capacity(events: usize) -> History {
-        History { tags: Vec::with_capacity(events), ..History::default() }
+        History {
+            tags: Vec::with_capacity(events),
+            seconds: Column::with_capacity(events),
+            subsecond_nanos: Column::with_capacity(events),
+            actors: Column::with_capacity(events),
+            f_ids: Column::with_capacity(events),
+            key_ids: Column::with_capacity(events),
+            value_ids: Column::with_capacity(events),
+            ..History::default()
+        }
     }
 
     /// Appends an event. An event that cannot be paired is stored too, and [`History::operations`] reports it.
@@ -89,55 +97,48 @@ impl History {
         let position = self.len();
         self.tags.push(Tag { kind: event.kind, is_client: event.is_client() });
         self.index_offsets.set(position, event.index.wrapping_sub(position as u64));
-        self.seconds.set(position, event.time.as_secs());
-        self.subsecond_nanos.set(position, event.time.subsec_nanos().into());
-        self.node_ids.set_usize(position, self.labels.intern_optional(event.node));
-        self.error_ids.set_usize(position, self.labels.intern_optional(event.error));
+        self.seconds.push(event.time.as_secs());
+        self.subsecond_nanos.push(event.time.subsec_nanos().into());
+        self.node_ids.set(position, self.labels.intern_optional(event.node));
+        self.error_ids.set(position, self.labels.intern_optional(event.error));
 
+        let invoked_at = self.pairing.push(position, event.client_process(), event.kind, event.time);
         match event.process {
-            Actor::Process(process) => self.push_client_fields(position, process, &event),
+            Actor::Process(process) => {
+                self.actors.push(process);
+                self.push_client_ids(&event, invoked_at);
+            }
             Actor::Other(name) => {
-                self.actors.set_usize(position, self.labels.intern(name));
-                self.f_ids.set_usize(position, self.labels.intern(event.f));
-                self.set_key(position, event.key);
-                self.set_value(position, event.value);
+                let key_id = self.intern_key(event.key);
+                self.actors.push(self.labels.intern(name) as u64);
+                self.f_ids.push(self.labels.intern(event.f) as u64);
+                self.key_ids.push(key_id as u64);
+                self.value_ids.push(self.values.add(event.value) as u64);
             }
         }
     }
 
-    fn push_client_fields(&mut self, position: usize, process: u64, event: &Event<'_>) {
-        self.actors.set(position, process);
-        let invoked_at = self.pair(position, process, event.kind, event.time);
-
+    /// Appends the name, the key and the value of a client's event. A completion has its invocation at `invoked_at`.
+    fn push_client_ids(&mut self, event: &Event<'_>, invoked_at: Option<usize>) {
         // A completion usually repeats its invocation, and a comparison is faster than a lookup.
         let f_id = match invoked_at.map(|invoked_at| self.f_ids.get_usize(invoked_at)) {
             Some(id) if self.operation_names.name(id) == event.f => id,
             _ => self.operation_names.intern(event.f),
         };
         let key_id = match invoked_at.map(|invoked_at| self.key_ids.get_usize(invoked_at)) {
-            Some(id) if value_by_id(self.keys.items(), id) == event.key => id,
+            Some(id @ 1..) if value_by_id(self.keys.items(), id) == event.key => id,
             _ => self.intern_key(event.key),
         };
         let value_id = match invoked_at.map(|invoked_at| self.value_ids.get_usize(invoked_at)) {
-            Some(id) if self.values.get(id) == event.value => id,
+            Some(id @ 1..) if self.values.get(id) == event.value => id,
             _ => self.values.add(event.value),
         };
 
-        self.f_ids.set_usize(position, f_id);
-        self.key_ids.set_usize(position, key_id);
-        self.value_ids.set_usize(position, value_id);
+        self.f_ids.push(f_id as u64);
+        self.key_ids.push(key_id as u64);
+        self.value_ids.push(value_id as u64);
         self.operation_name_uses.add(f_id);
         self.key_uses.add(key_id);
-    }
-
-    /// Adds a client event to the pairing. For a completion, returns the position of its invocation.
-    #[inline]
-    fn pair(&mut self, position: usize, process: u64, kind: Kind, time: Duration) -> Option<usize> {
-        if kind != Kind::Invoke {
-            return self.pairing.complete(position, process, time);
-        }
-        self.pairing.invoke(position, process, time);
-        None
     }
 
     #[inline]
@@ -157,7 +158,8 @@ impl History {
     }
 
     /// Returns the event at `position`. Panics if the position is out of range.
-    #[inline]
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "only the caller shows which fields are unused")]
     pub fn event(&self, position: usize) -> Event<'_> {
         let Tag { kind, is_client } = self.tags[position];
         let names = if is_client { &self.operation_names } else { &self.labels };
@@ -174,7 +176,7 @@ impl History {
             f: names.name(self.f_ids.get_usize(position)),
             key: self.key_at(position),
             value: self.value_at(position),
-            error: self.labels.optional_name(self.error_ids.get_usize(position)),
+            error: self.labels.optional_name(self.error_ids.get(position)),
         }
     }
 
@@ -273,22 +275,21 @@ impl History {
 
         self.pairing = Pairing::default();
         for position in 0..self.len() {
-            if let Tag { kind, is_client: true } = self.tags[position] {
-                self.pair(position, self.process_at(position), kind, self.time_at(position));
-            }
+            let Tag { kind, is_client } = self.tags[position];
+            self.pairing.push(position, is_client.then(|| self.process_at(position)), kind, self.time_at(position));
         }
     }
 
     /// Changes the name of the operation in one event.
     pub fn set_f(&mut self, position: usize, f: &str) {
         if !self.tags[position].is_client {
-            return self.f_ids.set_usize(position, self.labels.intern(f));
+            return self.f_ids.set(position, self.labels.intern(f) as u64);
         }
 
         let id = self.operation_names.intern(f);
         self.operation_name_uses.remove(self.f_ids.get_usize(position));
         self.operation_name_uses.add(id);
-        self.f_ids.set_usize(position, id);
+        self.f_ids.set(position, id as u64);
     }
 
     /// Changes the key of an event.
@@ -298,25 +299,24 @@ impl History {
             self.key_uses.remove(self.key_ids.get_usize(position));
             self.key_uses.add(id);
         }
-        self.key_ids.set_usize(position, id);
+        self.key_ids.set(position, id as u64);
     }
 
     /// Changes the value of an event. The old value stays in memory, because other events may share it.
     pub fn set_value(&mut self, position: usize, value: &Value) {
-        self.assert_in_range(position);
-        self.value_ids.set_usize(position, self.values.add(value));
+        self.value_ids.set(position, self.values.add(value) as u64);
     }
 
     /// Changes the node of an event.
     pub fn set_node(&mut self, position: usize, node: Option<&str>) {
         self.assert_in_range(position);
-        self.node_ids.set_usize(position, self.labels.intern_optional(node));
+        self.node_ids.set(position, self.labels.intern_optional(node));
     }
 
     /// Changes the error of an event.
     pub fn set_error(&mut self, position: usize, error: Option<&str>) {
         self.assert_in_range(position);
-        self.error_ids.set_usize(position, self.labels.intern_optional(error));
+        self.error_ids.set(position, self.labels.intern_optional(error));
     }
 
     /// Renames an operation in all events of the clients. The time depends only on the number of distinct names.
@@ -356,7 +356,7 @@ impl History {
 
     #[inline]
     pub(super) fn node_at(&self, position: usize) -> Option<&str> {
-        self.labels.optional_name(self.node_ids.get_usize(position))
+        self.labels.optional_name(self.node_ids.get(position))
     }
 
     /// Returns `f` of a client's event.
@@ -386,7 +386,8 @@ struct EventIter<'h, P> {
 impl<'h, P: Iterator<Item = usize>> Iterator for EventIter<'h, P> {
     type Item = Event<'h>;
 
-    #[inline]
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "only the caller shows which fields are unused")]
     fn next(&mut self) -> Option<Event<'h>> {
         Some(self.history.event(self.positions.next()?))
     }

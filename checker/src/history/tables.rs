@@ -2,11 +2,15 @@
 
 use std::borrow::Borrow;
 use std::hash::Hash;
+use std::num::NonZeroU32;
 
 use hashbrown::HashTable;
 
 use super::{Value, to_u32};
 use crate::hash::hash_of;
+
+/// The largest table in which a scan is faster than a hash.
+const MAX_SCANNED_ITEMS: usize = 4;
 
 /// Distinct items, numbered in the order of their first appearance.
 #[derive(Clone)]
@@ -35,12 +39,15 @@ impl<T: Hash> Interner<T> {
         Q: Hash + Eq + ToOwned<Owned = T> + ?Sized,
         T: Borrow<Q>,
     {
-        match self.ids.find(hash_of(item), |&id| self.items[id as usize].borrow() == item) {
-            Some(&id) => id as usize,
-            None => self.add(item.to_owned()),
-        }
+        let id = if self.items.len() <= MAX_SCANNED_ITEMS {
+            self.items.iter().position(|other| other.borrow() == item)
+        } else {
+            self.ids.find(hash_of(item), |&id| self.items[id as usize].borrow() == item).map(|&id| id as usize)
+        };
+        id.unwrap_or_else(|| self.add(item.to_owned()))
     }
 
+    #[cold]
     fn add(&mut self, item: T) -> usize {
         let id = self.items.len();
         self.ids.insert_unique(hash_of(&item), to_u32(id), |&id| hash_of(&self.items[id as usize]));
@@ -58,14 +65,14 @@ impl Interner<String> {
 
     /// Like [`Interner::intern`], but the IDs begin at 1, and 0 stands for `None`.
     #[inline]
-    pub(super) fn intern_optional(&mut self, name: Option<&str>) -> usize {
-        name.map_or(0, |name| self.intern(name) + 1)
+    pub(super) fn intern_optional(&mut self, name: Option<&str>) -> u32 {
+        name.map_or(0, |name| to_u32(self.intern(name) + 1))
     }
 
     /// Returns the name for an ID from [`Interner::intern_optional`].
     #[inline]
-    pub(super) fn optional_name(&self, id: usize) -> Option<&str> {
-        Some(self.name(id.checked_sub(1)?))
+    pub(super) fn optional_name(&self, id: u32) -> Option<&str> {
+        Some(self.name(id.checked_sub(1)? as usize))
     }
 
     /// Replaces `old` with `new`. No ID changes, so a name can have several IDs afterward.
@@ -109,13 +116,13 @@ pub(super) fn value_by_id(entries: &[Value], id: usize) -> &Value {
 #[derive(Clone, Default)]
 pub(super) struct Values {
     entries: Vec<Value>,
-    /// The IDs of recent integers, indexed by their low bits. A read usually returns a recent write, and shares its entry.
+    /// Recent integers with their IDs, indexed by their low bits. A read usually returns a recent write, and shares its entry.
     /// A table with few entries has no such cache.
-    recent_integers: Vec<u32>,
+    recent_integers: Vec<Option<(i64, NonZeroU32)>>,
 }
 
 /// The length of [`Values::recent_integers`].
-const RECENT_INTEGERS: u16 = 1 << 14;
+const RECENT_INTEGERS: u16 = 1 << 13;
 
 impl Values {
     #[inline]
@@ -138,14 +145,17 @@ impl Values {
 
     fn add_integer(&mut self, integer: i64) -> usize {
         if self.recent_integers.is_empty() {
-            self.recent_integers = vec![0; RECENT_INTEGERS.into()];
+            self.recent_integers = vec![None; RECENT_INTEGERS.into()];
         }
 
         let slot = usize::try_from(integer.rem_euclid(RECENT_INTEGERS.into())).expect("the remainder is small");
-        if self.get(self.recent_integers[slot] as usize).as_int() != Some(integer) {
-            self.entries.push(Value::Int(integer));
-            self.recent_integers[slot] = to_u32(self.entries.len());
+        if let Some((recent, id)) = self.recent_integers[slot]
+            && recent == integer
+        {
+            return id.get() as usize;
         }
-        self.recent_integers[slot] as usize
+        self.entries.push(Value::Int(integer));
+        self.recent_integers[slot] = NonZeroU32::new(to_u32(self.entries.len())).map(|id| (integer, id));
+        self.entries.len()
     }
 }
