@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
+use super::clean_appends::is_clean;
 use super::cycles::Dependency;
 use super::decode::{Mop, Txns};
 use super::graph::{GraphBuilder, RW, SCOPES, Traversal, WR, WW};
@@ -62,16 +63,22 @@ pub fn analyze(history: &History) -> Analysis {
 
 /// Like [`analyze`], and appends the typed form of every kept case to `findings`.
 fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Analysis {
-    let mut analysis = Analysis::default();
-    let txns = match Txns::decode(history, "append") {
-        Ok(txns) => txns,
-        Err(problem) => return Analysis { problem: Some(problem), ..analysis }.finish(),
-    };
-    analysis.vacuous = !txns.has_reads();
-    let lists = Lists::new(&txns);
+    match Txns::decode(history, "append") {
+        Ok(txns) if is_clean(&txns) => {
+            Analysis { vacuous: !txns.has_reads(), fractures_sought: true, ..Analysis::default() }.finish()
+        }
+        Ok(txns) => find_anomalies(&txns, findings),
+        Err(problem) => Analysis { problem: Some(problem), ..Analysis::default() }.finish(),
+    }
+}
+
+/// Searches for every kind of anomaly.
+pub(super) fn find_anomalies(txns: &Txns<'_>, findings: &mut Vec<Finding>) -> Analysis {
+    let mut analysis = Analysis { vacuous: !txns.has_reads(), ..Analysis::default() };
+    let lists = Lists::new(txns);
     cases::check_internal_consistency(&lists, &mut analysis, findings);
     cases::check_lists(&lists, &mut analysis, findings);
-    super::lost_update::find_lost_updates(&txns, &mut analysis, findings, |mop| {
+    super::lost_update::find_lost_updates(txns, &mut analysis, findings, |mop| {
         let list = mop.list();
         (list.len(), list.last())
     });

@@ -1,9 +1,10 @@
 //! Decodes operations into transactions of `[f k v]` micro-operations, as in Jepsen's `jepsen.txn`. Keys are replaced
 //! by small integers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
+use crate::hash::HashMap;
 use crate::history::to_u32;
 use crate::{History, Operation, Outcome, Value};
 
@@ -71,7 +72,7 @@ impl<'h> Txns<'h> {
     pub(crate) fn decode(history: &'h History, write_name: &'static str) -> Result<Txns<'h>, String> {
         let operations = history.iter_operations().map_err(|error| error.to_string())?;
         let mut txns = Txns { write_name, ..Txns::default() };
-        let mut key_ids = BTreeMap::new();
+        let mut key_ids = HashMap::default();
         for operation in operations {
             txns.push_operation(&operation, write_name, &mut key_ids)?;
         }
@@ -82,7 +83,7 @@ impl<'h> Txns<'h> {
         &mut self,
         operation: &Operation<'h>,
         write_name: &str,
-        key_ids: &mut BTreeMap<&'h Value, u32>,
+        key_ids: &mut HashMap<&'h Value, u32>,
     ) -> Result<(), String> {
         let (outcome, value) = match operation.outcome() {
             // A refusal means that the transaction did not happen. It reveals nothing else, because a transaction has

@@ -16,6 +16,7 @@ mod append_cases;
 mod axioms;
 pub mod bank;
 pub mod causal_reverse;
+mod clean_appends;
 mod components;
 pub(crate) mod cycles;
 mod decode;

@@ -61,7 +61,7 @@ pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verd
 }
 
 /// Returns the levels to decide when `strongest` is the requested level.
-pub(super) fn levels_to_check(strongest: Model, txns: &Txns) -> &'static [Model] {
+fn levels_to_check(strongest: Model, txns: &Txns) -> &'static [Model] {
     let last_level_index = SESSION_LEVELS
         .iter()
         .position(|level| *level == strongest)
@@ -124,7 +124,7 @@ impl Sessions {
 
     /// Decides the levels in `requested_levels`, which must be ordered from weakest to strongest. Evidence refers to
     /// the operations of `txns`.
-    pub(super) fn decide_levels(&self, requested_levels: &[Model], txns: &Txns) -> BTreeMap<Model, Verdict> {
+    fn decide_levels(&self, requested_levels: &[Model], txns: &Txns) -> BTreeMap<Model, Verdict> {
         // Start with the strongest level that needs no search. If it holds, so do the weaker levels.
         let strongest_cheap_level = requested_levels[requested_levels.len().min(3) - 1];
         let cheap_level_verdict = self.decide_level(strongest_cheap_level, txns);
