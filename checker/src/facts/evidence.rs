@@ -73,7 +73,7 @@ fn count_silent_nodes<'h>(
     events: impl Iterator<Item = Event<'h>> + Clone,
     is_response: impl Fn(Event<'h>) -> bool,
 ) -> usize {
-    let requests = events.clone().skip_while(|&event| !is_response(event)).filter(|event| event.is_client());
+    let requests = events.clone().skip_while(|&event| !is_response(event)).filter(Event::is_client);
     let mut nodes: BTreeSet<&str> = requests.filter_map(|request| request.node).collect();
     for node in events.filter(|&event| is_response(event)).filter_map(|response| response.node) {
         nodes.remove(node);

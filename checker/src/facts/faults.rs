@@ -84,7 +84,7 @@ fn pair_own_actions<'h>(events: impl Iterator<Item = (usize, Event<'h>)>) -> Vec
         if let Some(number) = event.f.strip_prefix("heal-").and_then(|name| active.remove(&(name, event.value))) {
             actions[number].ended_at = Some(position);
         } else {
-            active.insert((&*event.f, event.value), actions.len());
+            active.insert((event.f, event.value), actions.len());
             actions.push(Action { event, began_at: position, ended_at: None });
         }
     }

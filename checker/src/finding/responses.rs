@@ -35,7 +35,7 @@ fn describe(operation: &Operation<'_>) -> String {
         name => name,
     };
     let argument = operation.argument();
-    let response = operation.completion().map_or(&Value::Nil, |completion| &completion.value);
+    let response = operation.completion().map_or(&Value::Nil, |completion| completion.value);
 
     let result = match (name, response.as_refused()) {
         ("create" | "claim", Some(Value::Nil)) => "was refused".to_owned(),

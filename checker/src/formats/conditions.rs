@@ -40,7 +40,7 @@ pub(super) fn interpret_results(events: &mut [Event]) -> Option<String> {
     let history = super::owned::to_history(events);
     let operations = history.operations().ok()?;
     let zero = meaning_of_zero(&operations);
-    let writes = operations.iter().filter(|operation| is_write(operation.f())).map(|write| write.invocation());
+    let writes = operations.iter().filter(|operation| is_write(operation.f())).map(Operation::invocation);
     let written_texts: BTreeSet<_> = writes.filter_map(|write| Some((write.key, write.value.as_text()?))).collect();
 
     let mut first_zero = None;

@@ -108,12 +108,12 @@ pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
             event.index.to_string(),
             event.time.as_nanos().to_string(),
             process,
-            event.node.as_deref().map_or_else(String::new, format_text_cell),
+            event.node.map_or_else(String::new, format_text_cell),
             kind_name(event.kind).to_owned(),
-            format_text_cell(&event.f),
-            format_json_cell(&event.key)?,
-            format_json_cell(&event.value)?,
-            event.error.as_deref().map_or_else(String::new, format_text_cell),
+            format_text_cell(event.f),
+            format_json_cell(event.key)?,
+            format_json_cell(event.value)?,
+            event.error.map_or_else(String::new, format_text_cell),
         ])?;
     }
     writer.flush()

@@ -124,13 +124,13 @@ pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
             write_string(&mut out, node)?;
         }
         write!(out, ", :type :{}, :f ", kind_name(event.kind))?;
-        write_name(&mut out, &event.f)?;
+        write_name(&mut out, event.f)?;
         if !event.key.is_nil() {
             out.write_all(b", :key ")?;
-            write_value(&mut out, &event.key)?;
+            write_value(&mut out, event.key)?;
         }
         out.write_all(b", :value ")?;
-        write_value(&mut out, &event.value)?;
+        write_value(&mut out, event.value)?;
         if let Some(error) = &event.error {
             out.write_all(b", :error ")?;
             write_string(&mut out, error)?;

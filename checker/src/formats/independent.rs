@@ -43,7 +43,7 @@ pub fn is_independent(history: &History) -> bool {
     let invocations = history.client_events().filter(|event| event.kind == Kind::Invoke);
     let mut has_read = false;
     for event in invocations {
-        match as_tuple(&event.value).filter(|(key, _)| !key.is_nil() && event.key.is_nil()) {
+        match as_tuple(event.value).filter(|(key, _)| !key.is_nil() && event.key.is_nil()) {
             Some((_, value)) => has_read |= value.is_nil(),
             None => return false,
         }
@@ -57,7 +57,7 @@ pub fn reads_return_tuples(history: &History) -> bool {
     history.events().all(|event| {
         let Actor::Process(process) = event.process else { return true };
         if event.kind == Kind::Invoke {
-            open_invocations.insert(process, &event.value);
+            open_invocations.insert(process, event.value);
             return true;
         }
         let Some([key, Value::Nil]) = open_invocations.remove(&process).and_then(Value::as_list) else {
@@ -65,7 +65,7 @@ pub fn reads_return_tuples(history: &History) -> bool {
         };
         event.kind != Kind::Ok
             || event.value.is_nil()
-            || as_tuple(&event.value).is_some_and(|(returned_key, _)| returned_key == key)
+            || as_tuple(event.value).is_some_and(|(returned_key, _)| returned_key == key)
     })
 }
 

@@ -76,11 +76,11 @@ pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
             write_string(&mut out, node)?;
         }
         write!(out, ",\"type\":\"{}\",\"f\":", kind_name(event.kind))?;
-        write_string(&mut out, &event.f)?;
+        write_string(&mut out, event.f)?;
         out.write_all(b",\"key\":")?;
-        write_value(&mut out, &event.key)?;
+        write_value(&mut out, event.key)?;
         out.write_all(b",\"value\":")?;
-        write_value(&mut out, &event.value)?;
+        write_value(&mut out, event.value)?;
         if let Some(error) = &event.error {
             out.write_all(b",\"error\":")?;
             write_string(&mut out, error)?;

@@ -111,7 +111,7 @@ fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
         Actor::Other(name) => name.to_string(),
     };
     let format_event = |event: Event<'_>| {
-        let error = event.error.as_deref().unwrap_or("-");
+        let error = event.error.unwrap_or("-");
         format!(
             "{} {} {} {} {} {error}",
             format_actor(event.process),
@@ -278,7 +278,7 @@ fn matches_completions_to_invocations_without_processes() {
     let nemesis_event = "{:type :info :process :nemesis :f :start}";
     for (nemesis, nemesis_count) in [("", 0), (nemesis_event, 1)] {
         let imported = read(format!("{nemesis}{edn}").as_bytes(), None).unwrap();
-        let processes: Vec<_> = imported.history.events().map(|event| event.process.clone()).collect();
+        let processes: Vec<_> = imported.history.events().map(|event| event.process).collect();
         assert_eq!(processes[nemesis_count..], [0, 1, 1, 0].map(Actor::Process));
     }
 }

@@ -112,7 +112,7 @@ fn describe_mismatch(invocation: Event<'_>, completion: Event<'_>) -> Option<Str
         ));
     }
     let is_mismatch =
-        completion.kind == Kind::Ok && !response_matches_request(&invocation.f, &invocation.value, &completion.value);
+        completion.kind == Kind::Ok && !response_matches_request(invocation.f, invocation.value, completion.value);
     is_mismatch.then(|| {
         let [request, response] = [invocation.value, completion.value].map(truncate_for_display);
         format!(

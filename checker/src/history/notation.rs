@@ -65,7 +65,7 @@ fn push_event(history: &mut History, line: &str) {
             "info" => Kind::Info,
             _ => panic!("unknown event type: {line}"),
         },
-        f: f,
+        f,
         key: &parse_value(key),
         value: &parse_value(value),
         error: None,

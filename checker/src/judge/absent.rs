@@ -14,7 +14,7 @@ use crate::{Event, History, Kind, Value};
 pub(super) fn observes_unwritten_empty_string(history: &History) -> bool {
     let has_empty_string = |event: Event<'_>| match event.value.as_list() {
         Some([old, _]) if event.f == "cas" => is_empty_string(old),
-        _ => is_empty_string(&event.value),
+        _ => is_empty_string(event.value),
     };
     if !history.events().any(has_empty_string) {
         return false;
@@ -72,7 +72,7 @@ pub(super) fn value_of_missing_key(model: &str) -> Option<Value> {
 /// Applies `change` to the position of the completion of each read that returned nil. Returns whether there was such a read.
 pub(super) fn change_nil_reads(history: &mut Cow<'_, History>, change: impl Fn(&mut History, usize)) -> bool {
     let is_nil_read = |event: Event<'_>| {
-        event.kind == Kind::Ok && event.is_client() && returns_value(&event.f) && event.value.is_nil()
+        event.kind == Kind::Ok && event.is_client() && returns_value(event.f) && event.value.is_nil()
     };
     let positions: Vec<usize> = (0..history.len()).filter(|&position| is_nil_read(history.event(position))).collect();
     for &position in &positions {

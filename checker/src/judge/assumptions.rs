@@ -279,7 +279,7 @@ pub(super) fn behind_violations(
 /// Returns whether there are several increments, and none has the same value as another on its key. The results of Redis's
 /// `INCR` look like that.
 fn has_distinct_amounts(operations: &[Operation<'_>]) -> bool {
-    let adds = || operations.iter().filter(|operation| operation.f() == "add").map(|add| add.invocation());
+    let adds = || operations.iter().filter(|operation| operation.f() == "add").map(Operation::invocation);
     let amounts: BTreeSet<_> = adds().map(|add| (add.key, add.value)).collect();
     amounts.len() == adds().count()
         && amounts.iter().zip(amounts.iter().skip(1)).any(|(first, second)| first.0 == second.0)
@@ -365,7 +365,7 @@ pub(super) fn ignored_nil_reads(history: &History) -> Option<Assumption> {
         Some([f, _] | [f, _, Value::Nil]) => matches!(f.as_text(), Some("read" | "r")),
         _ => false,
     };
-    let returned_nil = |event: &Event| match event.value.as_list() {
+    let returned_nil = |event: &Event<'_>| match event.value.as_list() {
         None => event.value.is_nil(),
         Some([_, Value::Nil]) => true,
         Some(steps) => steps.iter().any(is_nil_step),

@@ -163,7 +163,7 @@ impl<'h> HistoryProfile<'h> {
         let mut sampled_txns = 0;
         let has_tuples = tuples::has_keyed_reads(history) || tuples::counts_by_key(history);
         for event in history.client_events() {
-            let op_name = &*event.f;
+            let op_name = event.f;
             if profile.op_names.len() < MAX_OP_NAMES && !profile.op_names.contains(&op_name) {
                 profile.op_names.push(op_name);
             }
@@ -173,7 +173,7 @@ impl<'h> HistoryProfile<'h> {
             };
             let value = match event.value.as_list() {
                 Some([_, value]) if has_tuples => value,
-                _ => &event.value,
+                _ => event.value,
             };
             let Value::List(items) = value else {
                 let is_ok = event.kind == Kind::Ok;
@@ -326,7 +326,7 @@ fn returns_counter_values(history: &History, profile: &HistoryProfile<'_>) -> bo
 /// Returns whether a process acquired a lock that it already held.
 fn has_reentrant_acquire(history: &History) -> bool {
     let mut holders = BTreeSet::new();
-    history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
+    history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| match event.f {
         "acquire" | "lock" => !holders.insert(event.process),
         _ => {
             holders.remove(&event.process);

@@ -80,8 +80,7 @@ pub(super) fn convert_acquire_flags(history: &mut Cow<'_, History>) {
             && acquire.outcome() == Outcome::Ok(&Value::Int(0))
             && *acquire.argument() != Value::Int(0)
     };
-    let positions: Vec<usize> =
-        operations.iter().filter(is_refusal).filter_map(|acquire| acquire.completed_at()).collect();
+    let positions: Vec<usize> = operations.iter().filter(is_refusal).filter_map(Operation::completed_at).collect();
     for position in positions {
         history.to_mut().set_value(position, &Value::Bool(false));
     }

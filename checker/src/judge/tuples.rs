@@ -22,7 +22,7 @@ pub fn splits_by_key(model: &str, history: &History) -> bool {
 /// Returns whether any read is invoked with `[key nil]`.
 pub(super) fn has_keyed_reads(history: &History) -> bool {
     let is_keyed_read = |event: Event<'_>| {
-        is_read(&event.f)
+        is_read(event.f)
             && event.key.is_nil()
             && matches!(event.value.as_list(), Some([key, Value::Nil]) if !key.is_nil())
     };
@@ -35,10 +35,10 @@ pub(super) fn counts_by_key(history: &History) -> bool {
     let is_keyed_number = |event: Event<'_>| {
         event.key.is_nil() && matches!(event.value.as_list(), Some([Value::Int(_) | Value::Text(_), Value::Int(_)]))
     };
-    let mut updates = invocations(history).filter(|event| !is_read(&event.f)).peekable();
+    let mut updates = invocations(history).filter(|event| !is_read(event.f)).peekable();
     updates.peek().is_some()
-        && updates.all(|event| inference::is_counter_update(&event.f) && is_keyed_number(event))
-        && history.events().any(|event| is_read(&event.f) && event.kind == Kind::Ok && is_keyed_number(event))
+        && updates.all(|event| inference::is_counter_update(event.f) && is_keyed_number(event))
+        && history.events().any(|event| is_read(event.f) && event.kind == Kind::Ok && is_keyed_number(event))
 }
 
 /// Returns whether there is a `write`, and every written value is a pair.
@@ -69,7 +69,7 @@ pub(super) fn split(mut history: History) -> History {
             {
                 history.set_value(invoked_at, &Value::list([key.clone(), Value::Nil]));
             }
-        } else if is_read(&event.f) && event.key.is_nil() {
+        } else if is_read(event.f) && event.key.is_nil() {
             match event.value {
                 Value::Nil => drop(keyless_reads.insert(process, position)),
                 Value::List(_) => {}

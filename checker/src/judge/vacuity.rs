@@ -112,12 +112,12 @@ fn missing_writes(
 /// Returns a warning if the history writes values, but no read of them completed.
 #[doc(hidden)]
 pub fn missing_reads(history: &History) -> Option<&'static str> {
-    let has_read = history.events().any(|event| event.kind == Kind::Ok && returns_value(&event.f));
+    let has_read = history.events().any(|event| event.kind == Kind::Ok && returns_value(event.f));
     let needs_read = |event: Event<'_>| {
-        returns_value(&event.f)
+        returns_value(event.f)
             || VALUE_WRITES.contains(&event.f)
             || matches!(event.f, "delete")
-            || is_counter_update(&event.f)
+            || is_counter_update(event.f)
     };
     let mut invocations = history.events().filter(|event| event.kind == Kind::Invoke);
     (!has_read && invocations.all(needs_read)).then_some("no read completed, so a lost write would go unnoticed")

@@ -32,7 +32,7 @@ impl Checker for Availability {
         let first_failure =
             history.events().find(|event| matches!(event.kind, Kind::Fail | Kind::Info) && event.error.is_some());
         let first_error =
-            first_failure.map(|event| format!("The first error was: {}", event.error.as_deref().unwrap_or_default()));
+            first_failure.map(|event| format!("The first error was: {}", event.error.unwrap_or_default()));
         Verdict::Invalid(vec![Evidence {
             anomaly: "unavailable".into(),
             summary: format!(

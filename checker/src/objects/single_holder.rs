@@ -144,7 +144,7 @@ impl Checker for SingleHolder {
         let observations_by_name = collect_observations(&operations);
         let mut violations = Vec::new();
         let stops_by_node = stop_positions_by_node(history, self.deadly, &operations);
-        let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation());
+        let claims = operations.iter().filter(|operation| operation.f() == "claim").map(Operation::invocation);
         let home_nodes = claims.filter_map(|claim| Some(((claim.key, claim.value), claim.node?))).collect_map();
         for (name, observations) in &observations_by_name {
             violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));

@@ -18,7 +18,7 @@ impl Checker for Unique {
         let mut requests_by_id: BTreeMap<(&Value, &Value), Vec<u64>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| operation.f() == "generate") {
             let Some(completion) = operation.completion().filter(|event| event.kind == Kind::Ok) else { continue };
-            requests_by_id.entry((&completion.key, &completion.value)).or_default().push(operation.index());
+            requests_by_id.entry((completion.key, completion.value)).or_default().push(operation.index());
         }
         let duplicates =
             requests_by_id.iter().filter_map(|((key, value), requests)| find_duplicate(key, value, requests));

@@ -30,12 +30,12 @@ struct CompletedRead {
 /// Returns the history positions of the `forgetful` faults that stop `node`. A fault event matches if it is
 /// attributed to the node, or if it has no node and its text names the node.
 fn stop_positions(history: &History, forgetful: &[&str], node: &str) -> Vec<usize> {
-    let stops_node = |event: &Event| {
+    let stops_node = |event: &Event<'_>| {
         let text = event.value.as_text().unwrap_or_default();
         let mut names = text.split(|c: char| !c.is_alphanumeric() && c != '-');
         matches!(event.process, Actor::Other(_))
             && forgetful.contains(&event.f)
-            && event.node.as_deref().map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
+            && event.node.map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
     };
     history.events().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
 }

@@ -84,7 +84,7 @@ pub(super) fn ping_operation(operation: &Operation<'_>) -> Option<Vec<Exchange>>
     let invocation = operation.invocation();
 
     let exchange = match (request_name(operation.f()), response) {
-        ("ping", _) => Exchange::Ping { node: invocation.node.as_deref()?.to_owned(), count: number(response)? },
+        ("ping", _) => Exchange::Ping { node: invocation.node?.to_owned(), count: number(response)? },
         ("count", _) => {
             let producer = invocation.value.as_list()?.last()?.as_text()?.to_owned();
             Exchange::Count { producer, count: number(response)? }

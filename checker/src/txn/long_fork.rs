@@ -49,7 +49,7 @@ impl Checker for LongFork {
         let completed_reads =
             history.events().filter(|event| event.kind == Kind::Ok && matches!(event.f, "read" | "txn"));
         for event in completed_reads {
-            let Some(snapshot) = parse_snapshot(&event.value) else { continue };
+            let Some(snapshot) = parse_snapshot(event.value) else { continue };
             let keys: Vec<&Value> = snapshot.keys().copied().collect();
             groups
                 .entry(keys)

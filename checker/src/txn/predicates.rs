@@ -86,7 +86,7 @@ fn parse_steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Optio
 /// and an error if the versions that a read observed cannot be determined.
 pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistories, String>> {
     let uses_predicates =
-        |event: &Event| event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
+        |event: &Event<'_>| event.f == "init" || parse_steps(event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
     history.events().any(|event| event.is_client() && uses_predicates(&event)).then(|| {
         let operations = history.operations().map_err(|error| error.to_string())?;
         let (versions_by_key, is_initialized) = (collect_versions(&operations), begins_with_init(&operations));
@@ -104,11 +104,8 @@ pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistorie
                         is_initialized,
                         with_predicates,
                     };
-                    let value = if event.f == "init" {
-                        initial_writes(&event.value)
-                    } else {
-                        converter.convert(&event.value)?
-                    };
+                    let value =
+                        if event.f == "init" { initial_writes(event.value) } else { converter.convert(event.value)? };
                     item_history.set_value(position, &value);
                     item_history.set_f(position, "txn");
                 }

@@ -192,8 +192,7 @@ impl<'h> ObjectGroup<'h> {
         read: &Operation<'h>,
         last_consistent_read: Option<&Operation<'h>>,
     ) -> impl Iterator<Item = &Operation<'h>> {
-        let (window_start, window_end) =
-            (last_consistent_read.map(|snapshot| snapshot.invoked_at()), read.completed_at());
+        let (window_start, window_end) = (last_consistent_read.map(Operation::invoked_at), read.completed_at());
         self.swaps.iter().filter(move |swap| {
             let is_indeterminate = !swap.is_ok();
             Some(swap.invoked_at()) < window_end && (is_indeterminate || swap.completed_at() > window_start)
@@ -241,7 +240,7 @@ impl Checker for Swaps {
         let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
         // A snapshot that completed before the first swap began could not have seen half of a swap.
         let was_exercised = |group: &ObjectGroup<'_>| {
-            let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at());
+            let first_swap_at = group.swaps.first().map(Operation::invoked_at);
             first_swap_at.is_some_and(|first_swap_at| {
                 group.snapshots.iter().any(|(read, _)| read.completed_at() > Some(first_swap_at))
             })

@@ -41,7 +41,7 @@ fn success_percent(recording: &Recording, node: &str, from_ms: u64, to_ms: u64) 
     let window = Duration::from_millis(from_ms)..Duration::from_millis(to_ms);
     let (mut invoked_count, mut ok_count, mut pending_processes) = (0, 0, Vec::new());
     for event in recording.history.events().filter(|event| matches!(event.process, Actor::Process(_))) {
-        if event.kind == Kind::Invoke && window.contains(&event.time) && event.node.as_deref() == Some(node) {
+        if event.kind == Kind::Invoke && window.contains(&event.time) && event.node == Some(node) {
             invoked_count += 1;
             pending_processes.push(event.process);
         } else if let Some(index) = pending_processes.iter().position(|process| *process == event.process) {

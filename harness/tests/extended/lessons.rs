@@ -23,7 +23,7 @@ fn replay_lesson_run(out_dir: &Path, name: &str) -> Trial {
 /// Returns the last path segment of the URL that the last successful read returned, such as `soup` for
 /// `https://example.com/soup`.
 fn last_read_value(trial: &Trial) -> String {
-    let is_successful_read = |event: &netsplit::checker::Event<'_>| event.kind == Kind::Ok && &*event.f == "read";
+    let is_successful_read = |event: &netsplit::checker::Event<'_>| event.kind == Kind::Ok && event.f == "read";
     let last_read = trial.recording.history.events().rfind(is_successful_read).expect("a read succeeded");
     last_path_segment(last_read.value.as_text().expect("the value is a URL"))
 }

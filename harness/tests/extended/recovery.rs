@@ -53,7 +53,7 @@ fn core_mode_leaves_a_minority_down_while_the_majority_keeps_responding() {
     for node in &case.nodes {
         let late_successes =
             recording.history.events().filter(|event| event.time > settle_end_time && event.kind == Kind::Ok);
-        let response_count = late_successes.filter(|event| event.node.as_deref() == Some(node)).count();
+        let response_count = late_successes.filter(|event| event.node == Some(node)).count();
         assert_eq!(
             response_count == 0,
             case.dead.contains(node),

@@ -96,7 +96,7 @@ fn partition_causes_stale_reads_from_the_replica_but_not_the_primary() {
     assert!(failing_seed.is_some(), "no partition kept a write from the replica");
     for seed in seeds().take(3) {
         let run = run_simulation(seed, "partition", "primary").expect("it is driven");
-        assert!(run.history.events().any(|event| &*event.f == "partition"), "seed {seed} has no partition");
+        assert!(run.history.events().any(|event| event.f == "partition"), "seed {seed} has no partition");
         assert!(matches!(check_history(&run), Verdict::Valid { vacuous: None }), "seed {seed}");
     }
 }

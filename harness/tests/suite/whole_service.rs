@@ -69,7 +69,7 @@ fn the_setup_of_a_long_run_creates_every_link() {
     case.plan.finale.clear();
 
     let Trial { case, recording, .. } = Trial::run(case).unwrap();
-    let creates = recording.history.events().filter(|event| event.kind == Kind::Ok && &*event.f == "create");
+    let creates = recording.history.events().filter(|event| event.kind == Kind::Ok && event.f == "create");
     let links: BTreeSet<&Value> = creates.map(|event| event.key).collect();
     assert_eq!(links.len(), case.setup.len());
 }

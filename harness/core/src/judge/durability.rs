@@ -57,7 +57,7 @@ impl<'h> Circumstances<'h> {
         Circumstances {
             first_skew: faults().find(|fault| fault.f == Family::Skew.name()).map(|fault| fault.index),
             first_fault: faults().next().map(|fault| fault.index),
-            has_lost_disk: faults().any(|fault| loses_data(&fault.f)),
+            has_lost_disk: faults().any(|fault| loses_data(fault.f)),
             surviving_writes: surviving_writes.clone(),
             rivals,
         }

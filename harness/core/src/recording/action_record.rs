@@ -86,7 +86,7 @@ pub struct ActionRecord {
 impl ActionRecord {
     /// Reads the value of an event. Returns `None` if the event does not belong to an action.
     pub fn from_event(event: Event<'_>) -> Option<ActionRecord> {
-        ActionRecord::from_value(&event.value)
+        ActionRecord::from_value(event.value)
     }
 
     /// Reads a value that [`ActionRecord::to_value`] created. Returns `None` for any other value.

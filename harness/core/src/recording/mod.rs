@@ -108,7 +108,7 @@ impl Recording {
     /// Returns the kind and the reason of the error in a history event, if the client classified the error.
     #[doc(hidden)]
     pub fn error_details(&self, event: Event<'_>) -> Option<&ErrorDetails> {
-        self.contents.annotations.errors.get(event.error.as_deref()?)
+        self.contents.annotations.errors.get(event.error?)
     }
 
     /// Returns the typed form of a role in [`Recording::states`]. Only built-in systems provide it.

@@ -110,7 +110,7 @@ fn is_invocation_of(event: Event<'_>, node: &str, op: &Op) -> bool {
         Some((record, planned)) => record.number == planned.number,
         None => *event.value == op.value(),
     };
-    event.node.as_deref() == Some(node) && event.f == op.f && *event.key == op.key_value() && has_same_arguments()
+    event.node == Some(node) && event.f == op.f && *event.key == op.key_value() && has_same_arguments()
 }
 
 /// What a rule of the config could see in a run. The default stands for a bug that is not about a rule.

@@ -95,7 +95,7 @@ fn find_dead_operation(scenario: &Case, control: &Trial) -> Option<String> {
         {
             return None;
         }
-        let error = completions[0].error.as_deref().unwrap_or_default();
+        let error = completions[0].error.unwrap_or_default();
         Some(sanitize(&format!("`{name}` did not succeed ({})", error.trim_end()), 300))
     })
 }

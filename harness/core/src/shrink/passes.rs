@@ -278,7 +278,7 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     }
     let scripts = &trial.case.scripts;
     let (may_redirect, length_ms) = (trial.case.settings().may_redirect_requests, u128::from(trial.case.length_ms));
-    let may_be_redirected = |event: &Event| may_redirect && event.time.as_millis() < length_ms;
+    let may_be_redirected = |event: &Event<'_>| may_redirect && event.time.as_millis() < length_ms;
     let mut next_op_index = vec![0; scripts.len()];
     let mut positions_by_event = BTreeMap::new();
     for event in trial.recording.history.events() {
@@ -288,7 +288,7 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
         // An invocation that does not match the script's next operation is an extra read that is not part of the
         // script.
         let is_next_scripted_op = event.time.as_millis() >= u128::from(planned_op.at_ms)
-            && (event.node.as_deref() == Some(planned_op.node.as_str()) || may_be_redirected(&event))
+            && (event.node == Some(planned_op.node.as_str()) || may_be_redirected(&event))
             && event.f == planned_op.op.f
             && *event.key == planned_op.op.key_value()
             && *event.value == planned_op.op.value();

@@ -121,7 +121,7 @@ fn render_operation(
     is_evidence: bool,
 ) -> Html {
     let invocation = operation.invocation();
-    let request = wording::describe_request(operation.f(), &invocation.key, &invocation.value, scenario.is_ping_pong());
+    let request = wording::describe_request(operation.f(), invocation.key, invocation.value, scenario.is_ping_pong());
     let sent_ms = to_millis(invocation.time);
     let answered_ms = operation.completion().map_or(sent_ms, |completion| to_millis(completion.time));
     html! {

@@ -77,7 +77,7 @@ impl Activity {
             used_actions.map(|(name, _)| (name.clone(), ActionCounts::default())).collect();
         let mut samples = BTreeMap::new();
         for event in recording.history.events().filter(|event| event.kind != Kind::Invoke) {
-            let Some((counts, record)) = actions.get_mut(&*event.f).zip(ActionRecord::from_event(event)) else {
+            let Some((counts, record)) = actions.get_mut(event.f).zip(ActionRecord::from_event(event)) else {
                 continue;
             };
             if event.kind == Kind::Ok && record.response.is_some() {

@@ -136,7 +136,7 @@ impl RunAnalysis<'_> {
             && !writes.iter().any(Access::is_ok)
             && self.disturbances.is_undisturbed_until(first_completion.time);
         // The recorded error ends with a space if the response has no body.
-        let error = first_completion.error.as_deref().filter(|_| all_writes_failed)?.trim_end();
+        let error = first_completion.error.filter(|_| all_writes_failed)?.trim_end();
         // The errors of `[links]` include their own advice.
         let advice = if self.has_links {
             ""

@@ -146,7 +146,7 @@ pub(super) fn check<'r>(
         culprit: Some(first.invocation.index),
         steps: vec![format!(
             "If this response is intended, list its status in `unknown` or `refused` of the {noun} `{}`.",
-            request_name(&first.completion.f)
+            request_name(first.completion.f)
         )],
         ..Evidence::default()
     };

@@ -175,7 +175,7 @@ impl Run<'_> {
         };
         let last_operation = || evidence.operations.iter().filter_map(last_event).max_by_key(|event| event.index);
         let event = evidence.culprit.as_ref().and_then(last_event).or_else(last_operation)?;
-        Some((event.time, event.node.as_deref().map(str::to_owned)))
+        Some((event.time, event.node.map(str::to_owned)))
     }
 
     fn locate_exit(&self, evidence: &Evidence) -> Option<Location> {

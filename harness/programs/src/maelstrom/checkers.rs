@@ -146,7 +146,7 @@ impl Checker for SuccessChecker {
         for event in history.client_events() {
             match request_types.iter_mut().find(|(f, ..)| *f == event.f) {
                 Some((.., succeeded)) => *succeeded |= event.kind == Kind::Ok,
-                None => request_types.push((&event.f, event.index, false)),
+                None => request_types.push((event.f, event.index, false)),
             }
         }
         let never_successful_types = request_types.iter().filter(|(.., succeeded)| !succeeded);

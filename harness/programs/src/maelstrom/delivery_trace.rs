@@ -42,7 +42,7 @@ pub(crate) fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Opti
     let is_write = |event: &Event<'_>| ["add", "broadcast"].contains(&event.f);
     let write_event = evidence_events().find(is_write)?;
     let read_event = evidence_events().filter(|event| event.f == "read").max_by_key(|event| event.index)?;
-    let (element, node) = (written_numbers(&write_event.value).pop()?, read_event.node.as_deref()?);
+    let (element, node) = (written_numbers(write_event.value).pop()?, read_event.node?);
     let host_name = |index: u16| &*recording.record.hosts[usize::from(index)];
     let messages: Vec<(&Message, &[u8])> = recording.contents.pair_with_prefixes(&recording.record.messages).collect();
     let is_before_read = |message: &Message| message.time() < read_event.time;

@@ -212,7 +212,7 @@ pub(crate) fn short_exchange(context: &ReportContext<'_>, operation: &Operation<
 /// Formats an operation's result or error, with the reason that the run recorded where the text would mislead.
 pub(crate) fn format_response(context: &ReportContext<'_>, operation: &Operation<'_>) -> Option<String> {
     let completion = operation.completion()?;
-    let text = completion.error.as_deref().or_else(|| completion.value.as_refused()?.as_text());
+    let text = completion.error.or_else(|| completion.value.as_refused()?.as_text());
 
     match text.and_then(|text| context.failure_reason(text)) {
         Some((_, reason @ FailureReason::UnexpectedResponse(..))) => Some(reason.to_string()),
@@ -231,7 +231,7 @@ pub fn format_result(operation: &Operation<'_>) -> Option<String> {
         return format_action_response(completion, &record);
     }
     let Some(result) = operation.response() else {
-        return operation.completion()?.error.as_deref().map(str::to_owned);
+        return operation.completion()?.error.map(str::to_owned);
     };
     match result.as_refused() {
         Some(current) => Some(format!("rejected (current value: {current})")),
@@ -252,7 +252,7 @@ pub fn format_result(operation: &Operation<'_>) -> Option<String> {
 
 /// Formats the status and the body of an action's response, or else its error.
 fn format_action_response(completion: Event<'_>, record: &ActionRecord) -> Option<String> {
-    let response = record.display_response().or_else(|| completion.error.as_deref().map(str::to_owned))?;
+    let response = record.display_response().or_else(|| completion.error.map(str::to_owned))?;
     Some(if record.attempts > 1 { format!("{response} (attempt {})", record.attempts) } else { response })
 }
 

@@ -166,7 +166,7 @@ fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
 #[test]
 fn a_node_that_lost_its_disk_has_restarted() {
     let Trial { recording, results, .. } = run_plan("lost-disk");
-    let reads = recording.history.events().filter(|event| &*event.f == "read" && event.kind == Kind::Ok);
+    let reads = recording.history.events().filter(|event| event.f == "read" && event.kind == Kind::Ok);
     assert_eq!(reads.map(|read| read.value.to_string()).collect::<Vec<_>>(), ["1", "0"]);
     assert!(results.verdicts.iter().any(|result| result.checker == "monotonic"));
     assert!(results.evidence().all(|(checker, _)| checker != "monotonic"));

@@ -44,7 +44,7 @@ fn count_served(case: &Case, failed: usize) -> [usize; 2] {
         ..case.plan.clone()
     };
     let history = netsplit::simulate::run(&case.with_plan(plan).expect("the plan is valid")).expect("it runs").history;
-    ["read", "write"].map(|f| history.events().filter(|event| event.kind == Kind::Ok && &*event.f == f).count())
+    ["read", "write"].map(|f| history.events().filter(|event| event.kind == Kind::Ok && event.f == f).count())
 }
 
 #[test]

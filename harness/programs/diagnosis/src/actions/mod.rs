@@ -50,7 +50,7 @@ impl Completion<'_> {
 
     /// Formats the request and its result, such as `POST /orders -> 404 Not Found`.
     fn describe(&self) -> String {
-        let result = self.record.display_response().or_else(|| self.event.error.as_deref().map(str::to_owned));
+        let result = self.record.display_response().or_else(|| self.event.error.map(str::to_owned));
         sanitize(&format!("{} -> {}", self.record.display_request(), result.unwrap_or_default()), MAX_DESCRIPTION_CHARS)
     }
 
@@ -102,7 +102,7 @@ impl<'r> ActionOutcomes<'r> {
         for (invocation, event) in pairs {
             if let Some(record) = ActionRecord::from_event(event) {
                 let is_undisturbed = disturbances.is_undisturbed_until(event.time);
-                completions.entry(&event.f).or_default().push(Completion { invocation, event, record, is_undisturbed });
+                completions.entry(event.f).or_default().push(Completion { invocation, event, record, is_undisturbed });
             }
         }
         Some(ActionOutcomes { case, disturbances, has_stuck_nodes: !recording.stuck.is_empty(), completions })
@@ -164,7 +164,7 @@ impl<'r> ActionOutcomes<'r> {
     /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a
     /// reason.
     fn is_refusal_by_server_error(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
-        let action = self.case.deployment().application().actions.get(&*event.f);
+        let action = self.case.deployment().application().actions.get(event.f);
         let mut statuses = action.into_iter().flat_map(Action::all_steps).flat_map(|step| &step.refused.statuses);
         record.refused && statuses.any(|status| *status >= 500 && record.status == Some((*status).into()))
     }
@@ -178,7 +178,7 @@ impl<'r> ActionOutcomes<'r> {
         };
         let responses = |node: Option<&str>| -> Vec<refusals::Response> {
             let is_selected = |completion: &&Completion<'_>| {
-                completion.is_response() && (node.is_none() || completion.event.node.as_deref() == node)
+                completion.is_response() && (node.is_none() || completion.event.node == node)
             };
             let responses =
                 completions.iter().filter(is_selected).map(|completion @ Completion { event, record, .. }| {

@@ -53,7 +53,7 @@ pub fn find_attempts(history: &History, operations: &[Operation<'_>], client_cou
                     || operation.f() == "read"
                     || ActionRecord::from_event(invocation).is_some()),
             is_refusal: is_response(completion) && completion.kind != Kind::Ok,
-            error: (!is_success(completion)).then(|| completion.error.as_deref().unwrap_or_default().to_owned()),
+            error: (!is_success(completion)).then(|| completion.error.unwrap_or_default().to_owned()),
         })
     });
     let probes = RecoveryEvent::find_all(history).filter_map(|(event, observation)| {

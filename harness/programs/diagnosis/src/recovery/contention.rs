@@ -50,7 +50,7 @@ pub(super) fn find_busy_refusals(operations: &[Completed<'_, '_>]) -> BTreeSet<R
             operations.into_iter().partition(|operation| operation.completion.kind == Kind::Ok);
         for refusal in refusals {
             let Some(record) = ActionRecord::from_event(refusal.completion) else { continue };
-            let kind = RefusalKind::new(&refusal.completion.f, &record);
+            let kind = RefusalKind::new(refusal.completion.f, &record);
             if idle_kinds.contains(&kind) {
                 continue;
             }

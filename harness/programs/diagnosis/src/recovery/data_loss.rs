@@ -72,7 +72,7 @@ fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
     let mut pauses: Vec<Range<Duration>> = Vec::new();
     let mut active_count = 0_usize;
     for event in history.events().filter(|event| affects_store(*event, stores)) {
-        if Family::from_name(&event.f) == Some(Family::Pause) {
+        if Family::from_name(event.f) == Some(Family::Pause) {
             active_count += 1;
             pauses.extend((active_count == 1).then_some(event.time..Duration::MAX));
         } else if event.f.strip_prefix("heal-") == Some(Family::Pause.name()) {
@@ -86,7 +86,7 @@ fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
 /// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data.
 fn is_abrupt_stop(event: Event<'_>, stores: &[&str]) -> bool {
     matches!(
-        Family::from_name(&event.f),
+        Family::from_name(event.f),
         Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
     ) && affects_store(event, stores)
 }

@@ -119,7 +119,7 @@ impl RecoveryEvent {
         let field = |name: &str| event.value.as_map()?.get(&Value::from(name));
         let text = |name: &str| field(name)?.as_text().map(str::to_owned);
         let sent_at = || Some(Duration::from_millis(field("sent_ms")?.as_int()?.try_into().ok()?));
-        match &*event.f {
+        match event.f {
             FINAL_READS => Some(RecoveryEvent::FinalReads { was_behind: *field("was_behind")? == Value::Bool(true) }),
             PROBE => Some(RecoveryEvent::Probe {
                 node: text("node")?,

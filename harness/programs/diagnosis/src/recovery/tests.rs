@@ -43,7 +43,7 @@ impl Script {
     }
 
     pub(crate) fn note(&mut self, actor: &str, time_ms: u64, f: &str, value: Value) {
-        self.push(Actor::Other(actor.into()), time_ms, Kind::Info, f, value);
+        self.push(Actor::Other(actor), time_ms, Kind::Info, f, value);
     }
 
     fn observe(&mut self, time: u64, event: &RecoveryEvent) {

@@ -33,7 +33,7 @@ impl OversizedResults {
     /// description of the limit.
     pub(super) fn count_new_events(&mut self, history: &History) -> Result<(), (Arc<str>, String)> {
         for (index, event) in history.events().enumerate().skip(self.counted_events) {
-            let (value_bytes, element_count) = measure_value(&event.value);
+            let (value_bytes, element_count) = measure_value(event.value);
             self.oversized_bytes += value_bytes
                 .saturating_sub(BASE_ALLOWANCE_BYTES + ALLOWANCE_BYTES_PER_ELEMENT * element_count.min(index));
             self.oversized_bytes += event.error.map_or(0, str::len).saturating_sub(BASE_ALLOWANCE_BYTES);

@@ -98,7 +98,7 @@ impl PageLimit {
 
     fn read_history(&mut self, history: &History, end: usize) {
         let new_events = history.events_in(self.event_count..end);
-        for event in new_events.filter(|event| self.writing_actions.contains(&*event.f)) {
+        for event in new_events.filter(|event| self.writing_actions.contains(event.f)) {
             let Some(record) = ActionRecord::from_event(event) else { continue };
             for value in record.values.values() {
                 self.users.entry(to_plain_text(value)).or_default().insert(event.f.into());

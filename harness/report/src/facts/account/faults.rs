@@ -99,7 +99,7 @@ pub(super) fn stopped_messages(scene: &Scene<'_, '_>, facts: &[Fact]) -> Vec<Fac
     messages.retain(|message| scene.operation(message.parents.operation).is_some());
     // A write carries its value in its last round. Later messages are retries.
     messages.sort_by_key(|message| {
-        let completion = scene.operation(message.parents.operation).and_then(|operation| operation.completion());
+        let completion = scene.operation(message.parents.operation).and_then(netsplit_checker::Operation::completion);
         completion.map(|completion| completion.time.abs_diff(message.sent_at))
     });
 

@@ -319,7 +319,7 @@ pub(super) fn search_terms(
     let message_terms = |value| protocol.map_or_default(|protocol| protocol.message_encodings(value));
     let invocations = operations.iter().map(|operation| operation.invocation());
     let operation_terms = invocations
-        .flat_map(|event| [strings_in(&event.key), strings_in(&event.value), message_terms(&event.value)].concat());
+        .flat_map(|event| [strings_in(event.key), strings_in(event.value), message_terms(event.value)].concat());
     let key = evidence.key.trim_matches('"').to_owned();
     operation_terms.chain([key]).collect()
 }
