@@ -54,7 +54,7 @@ impl Freshness {
             lost_writes: ratio(lost.count(), losses.checked + losses.hidden),
             unreplicated_writes: ratio(losses.unreplicated.len(), losses.checked + losses.hidden),
             duplicate_aliases: ratio(claims.aliases.len(), claims.contested),
-            offenders: offenders.map(netsplit_checker::Operation::invoked_at).collect(),
+            offenders: offenders.map(Operation::invoked_at).collect(),
         }
     }
 

@@ -44,6 +44,6 @@ pub(crate) fn is_write(request: &Operation<'_>) -> bool {
 /// Groups operations by key. Each group keeps the order of the invocations.
 pub fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
     let mut operations = operations.to_vec();
-    operations.sort_by_key(netsplit_checker::Operation::key);
+    operations.sort_by_key(Operation::key);
     operations.chunk_by(|a, b| a.key() == b.key()).map(<[_]>::to_vec).collect()
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_checker::facts::Facts;
-use netsplit_checker::{History, Value};
+use netsplit_checker::{History, Operation, Value};
 use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_core::{exhaustive, judge};
 use netsplit_nemesis::skew::SKEW;
@@ -184,7 +184,7 @@ fn workload_shares(completed_run: &CompletedRun<'_>, facts: &Facts<'_>) -> Fresh
     let main_phase = completed_run.main_phase();
     let requests = facts.operations.iter().filter(|request| main_phase.contains(&request.invocation().time));
     let workload = requests.filter(|request| !completed_run.is_probe(request));
-    let keys: BTreeSet<&Value> = workload.map(netsplit_checker::Operation::key).collect();
+    let keys: BTreeSet<&Value> = workload.map(Operation::key).collect();
 
     let mut operations = facts.operations.clone();
     operations.retain(|request| keys.contains(request.key()) || completed_run.clients.0.is_empty());

@@ -34,7 +34,7 @@ fn oldest_stale_read(operations: &[Operation<'_>], freshness: &Freshness) -> Dur
 
         for read in operations.iter().filter(|read| read.f() == "read" && freshness.is_anomaly(read)) {
             let source = writes().find(|write| read.response() == Some(write.argument()));
-            let written_at = source.and_then(netsplit_checker::Operation::completed_at);
+            let written_at = source.and_then(Operation::completed_at);
             let newer_writes = writes().filter(|write| Some(write.invoked_at()) > written_at);
 
             let known_at = |write: &Operation<'_>| {

@@ -134,7 +134,7 @@ pub(super) fn find_shortfall(run: &Run<'_>) -> Option<String> {
 /// Returns whether several requests ended before the first fault, and none of them succeeded.
 pub(super) fn fails_without_faults(Run { case, facts, .. }: &Run<'_>) -> bool {
     let first_fault = case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min();
-    let completions = facts.operations.iter().filter_map(netsplit_checker::Operation::completion);
+    let completions = facts.operations.iter().filter_map(Operation::completion);
     let mut early = completions.filter(|completion| first_fault.is_none_or(|time| completion.time < time));
     early.clone().count() >= MIN_EARLY_FAILURES && !early.any(is_success)
 }
@@ -175,7 +175,7 @@ pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<S
     let setup = || operations.iter().filter(|operation| operation.invocation().time < start);
 
     let acknowledged = setup().filter(|create| is_acknowledged(create));
-    let created: BTreeSet<&Value> = acknowledged.map(netsplit_checker::Operation::key).collect();
+    let created: BTreeSet<&Value> = acknowledged.map(Operation::key).collect();
     let missing_count = case.setup.iter().filter(|op| !created.contains(&op.key_value())).count();
     if missing_count == 0 {
         return None;

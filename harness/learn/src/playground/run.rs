@@ -150,10 +150,7 @@ impl DesignRun {
             first_evidence.iter().flat_map(|(_, evidence)| evidence.operations.iter().copied()).collect();
         // One read is enough for a checker, but every read with the same result after the same writes is as wrong.
         let in_evidence = || operations.iter().filter(|operation| indexes.contains(&operation.index()));
-        let last_write = in_evidence()
-            .filter(|write| write.f() != "read")
-            .filter_map(netsplit_checker::Operation::completed_at)
-            .max();
+        let last_write = in_evidence().filter(|write| write.f() != "read").filter_map(Operation::completed_at).max();
         let wrong_result = in_evidence().rfind(|read| read.f() == "read").map(Operation::outcome);
         let is_wrong = |read: &&Operation<'_>| {
             let repeats_result =
@@ -203,6 +200,6 @@ fn non_linearizable_keys(trial: &Trial, operations: &[Operation<'_>]) -> BTreeSe
     let results = check_run(&case, &trial.recording);
     let findings = results.evidence().filter(|(checker, _)| tests_safety(checker));
     let rejected: BTreeSet<&String> = findings.map(|(_, evidence)| &evidence.key).collect();
-    let keys = operations.iter().map(netsplit_checker::Operation::key);
+    let keys = operations.iter().map(Operation::key);
     keys.filter(|key| rejected.contains(&key.to_string())).cloned().collect()
 }

@@ -70,7 +70,7 @@ impl Timeline {
     pub(super) fn new(context: &ReportContext<'_>, faults: &[ActiveFault<'_>], period_ms: &Range<u64>) -> Timeline {
         // The pages come first, so that a page has the same color in both designs.
         let mut values = Values::default();
-        for url in context.operations.iter().map(netsplit_checker::Operation::argument).filter_map(Value::as_text) {
+        for url in context.operations.iter().map(Operation::argument).filter_map(Value::as_text) {
             values.intern(url);
         }
 

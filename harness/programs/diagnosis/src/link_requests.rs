@@ -29,8 +29,7 @@ pub(super) fn find_mistake(
     disturbances: &Disturbances,
 ) -> Option<String> {
     // The config need not explain the response to a quiet request for a deleted link.
-    let completions =
-        || operations.iter().filter_map(netsplit_checker::Operation::completion).filter(|event| !is_quiet(event.f));
+    let completions = || operations.iter().filter_map(Operation::completion).filter(|event| !is_quiet(event.f));
     let unexplained_response = |completion: Event<'_>| {
         let details = recording.error_details(completion).filter(|details| details.kind == ErrorKind::Unreadable)?;
         Some(sanitize(&details.reason, MAX_ERROR_CHARS))

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use netsplit_checker::Operation;
+
 use super::lineage::CausedMessage;
 use super::{Fact, FactKind, Scene};
 use crate::facts::message_trace::target_hosts;
@@ -99,7 +101,7 @@ pub(super) fn stopped_messages(scene: &Scene<'_, '_>, facts: &[Fact]) -> Vec<Fac
     messages.retain(|message| scene.operation(message.parents.operation).is_some());
     // A write carries its value in its last round. Later messages are retries.
     messages.sort_by_key(|message| {
-        let completion = scene.operation(message.parents.operation).and_then(netsplit_checker::Operation::completion);
+        let completion = scene.operation(message.parents.operation).and_then(Operation::completion);
         completion.map(|completion| completion.time.abs_diff(message.sent_at))
     });
 

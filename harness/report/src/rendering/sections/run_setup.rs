@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_checker::Operation;
 use netsplit_workloads::retarget::RETARGET;
 
 use crate::facts::context::ReportContext;
@@ -74,7 +75,7 @@ fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     let operations_during_faults =
         total_operations(&results.stats.overall).saturating_sub(total_operations(&results.stats.outside));
     add_row("operations that overlap a fault", operations_during_faults.to_string());
-    let keys: BTreeSet<_> = context.operations.iter().map(netsplit_checker::Operation::key).collect();
+    let keys: BTreeSet<_> = context.operations.iter().map(Operation::key).collect();
     add_row("keys used", keys.len().to_string());
     add_row("messages sent", results.messages.to_string());
     add_row("simulated time", formatting::format_timestamp(results.simulated));
