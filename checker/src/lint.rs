@@ -72,7 +72,7 @@ fn describe_mismatch(invocation: Event<'_>, completion: Event<'_>) -> Option<Str
         ));
     }
     let is_mismatch =
-        completion.kind == Kind::Ok && !response_matches_request(&invocation.f, &invocation.value, &completion.value);
+        completion.kind == Kind::Ok && !response_matches_request(invocation.f, invocation.value, completion.value);
     is_mismatch.then(|| {
         let [request, response] = [invocation.value, completion.value].map(truncate_for_display);
         format!(
@@ -101,7 +101,7 @@ fn response_matches_request(op_name: &str, request: &Value, response: &Value) ->
     let Some(request) = request.as_list() else { return true };
     if request.first().and_then(step_name).is_some_and(|name| STEP_NAMES.contains(&name)) {
         let Some(response) = response.as_list() else { return !response.is_nil() };
-        // The importer appends a `rebalance` step that lists the keys reassigned during the operation.
+        // The reader appends a `rebalance` step that lists the keys reassigned during the operation.
         let mut response = response.iter().filter(|step| step_name(step) != Some("rebalance"));
         // A log consumer may poll more often than the request specified.
         let is_poll = |step: &Value| step_name(step) == Some("poll");

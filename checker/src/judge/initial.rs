@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::inference::{self, is_read};
+use crate::data::update_amount;
 use crate::hash::{HashMap, HashSet};
 use crate::reading::Reading;
 use crate::reading::question::{Doubt, Question, Scope};
@@ -39,21 +40,20 @@ impl Object {
 
 /// Returns the first value of each key that no update explains.
 fn first_values(object: Object, history: &History) -> BTreeMap<&Value, Value> {
+    if object == Object::Counter {
+        return first_counts(history);
+    }
+
     // Only a default such as 0 would also be the value of a failed update by chance.
     let may_explain = |update: &Operation<'_>| match update.outcome() {
-        Outcome::Fail => object != Object::Counter && *update.argument().last_or_self() != Value::Int(0),
+        Outcome::Fail => *update.argument().last_or_self() != Value::Int(0),
         Outcome::Ok(_) | Outcome::Info => true,
     };
     let updates = history.invoked_operations().filter(|update| !is_read(update.f()) && may_explain(update));
     let mut deadlines: HashMap<&Value, usize> = HashMap::default();
     let mut first_writes: HashMap<(&Value, &Value), usize> = HashMap::default();
     for update in updates {
-        // A read of a counter does not show which updates it includes, so it must end before they begin.
-        let deadline = if object == Object::Counter {
-            Some(update.invoked_at())
-        } else {
-            update.response().and(update.completed_at())
-        };
+        let deadline = update.response().and(update.completed_at());
         let earliest = deadlines.entry(update.key()).or_insert(usize::MAX);
         *earliest = deadline.unwrap_or(usize::MAX).min(*earliest);
         if update.invoked_at() < *earliest || object == Object::Set {
@@ -67,15 +67,13 @@ fn first_values(object: Object, history: &History) -> BTreeMap<&Value, Value> {
             continue;
         };
         let key = operation.key();
-        let time = if object == Object::Counter { completed_at } else { operation.invoked_at() };
-        if deadlines.get(key).is_some_and(|deadline| *deadline < time) || values.contains_key(key) {
+        if deadlines.get(key).is_some_and(|deadline| *deadline < operation.invoked_at()) || values.contains_key(key) {
             continue;
         }
 
         let is_unwritten = |value: &&Value| first_writes.get(&(key, *value)).is_none_or(|time| *time > completed_at);
         let value = match (object, observed) {
             (Object::Set, Value::List(elements)) => Value::list(elements.iter().filter(is_unwritten).cloned()),
-            (Object::Counter, Value::Int(count)) if *count != 0 => observed.clone(),
             (Object::Register, _) if is_unwritten(&observed) && !is_written_during(history, &operation, observed) => {
                 observed.clone()
             }
@@ -86,6 +84,43 @@ fn first_values(object: Object, history: &History) -> BTreeMap<&Value, Value> {
         }
     }
     values
+}
+
+/// What the reads of one counter say about its start.
+#[derive(Default)]
+struct Count {
+    /// The sum of the increments so far, or `None` before the first update.
+    highest_sum: Option<i64>,
+    before_updates: Option<i64>,
+    /// The least start that explains the highest reads.
+    least_start: i64,
+    results: BTreeSet<i64>,
+}
+
+/// Returns the start of each counter that is read before any update, or that has several results above its updates.
+fn first_counts(history: &History) -> BTreeMap<&Value, Value> {
+    let mut counts: BTreeMap<&Value, Count> = BTreeMap::new();
+    for position in 0..history.len() {
+        let Some(operation) = history.operation_at(position).filter(|operation| !operation.had_no_effect()) else {
+            continue;
+        };
+        let count = counts.entry(operation.key()).or_default();
+        if position == operation.invoked_at() {
+            if let Some(amount) = update_amount(&operation) {
+                count.highest_sum = Some(count.highest_sum.unwrap_or(0).saturating_add(amount.max(0)));
+            }
+        } else if let Some(result) =
+            operation.response().filter(|result| *result != operation.argument()).and_then(Value::as_int)
+        {
+            count.before_updates = count.before_updates.or(count.highest_sum.is_none().then_some(result));
+            count.least_start = count.least_start.max(result.saturating_sub(count.highest_sum.unwrap_or(0)));
+            count.results.extend((count.results.len() < 2).then_some(result));
+        }
+    }
+
+    let start = |count: &Count| count.before_updates.or((count.results.len() > 1).then_some(count.least_start));
+    let starts = counts.into_iter().filter_map(|(key, count)| Some((key, start(&count)?)));
+    starts.filter(|(_, start)| *start != 0).map(|(key, start)| (key, Value::Int(start))).collect()
 }
 
 /// Returns whether a write of `value` began while `read` was open.

@@ -10,7 +10,7 @@ use super::inference::{self, is_read};
 use crate::data::CLEAR_OPERATION;
 use crate::data::update_amount;
 use crate::excerpt::truncate_for_display;
-use crate::{Event, History, Operation, Outcome, Value, Verdict};
+use crate::{History, Operation, Outcome, Value, Verdict};
 
 /// The operations of a history that a model cannot parse.
 pub(super) struct Unreadable {
@@ -47,7 +47,7 @@ impl Unreadable {
 
         let mut unreadable: Option<Unreadable> = None;
         for operation in operations.iter().filter(|operation| may_matter(operation)) {
-            let Event { key, value, .. } = operation.invocation();
+            let (key, value) = (operation.key(), operation.argument());
             let problem = match (names, operation.outcome()) {
                 (Some(names), _) if !is_known_name(names, operation.f()) => Problem::Name(names),
                 _ if needs_key && key.is_nil() => Problem::Shape(value, "a tuple [key value]"),

@@ -149,7 +149,7 @@ fn to_text(cell: &Value) -> Cow<'_, str> {
 }
 
 /// Replaces each step for which `change` returns another.
-fn map_steps<'v>(value: Cow<'v, Value>, change: fn(&Value) -> Option<Value>) -> Cow<'v, Value> {
+fn map_steps(value: Cow<'_, Value>, change: fn(&Value) -> Option<Value>) -> Cow<'_, Value> {
     match value.as_list() {
         Some(steps) if steps.iter().any(|step| change(step).is_some()) => {
             Cow::Owned(Value::list(steps.iter().map(|step| change(step).unwrap_or_else(|| step.clone()))))

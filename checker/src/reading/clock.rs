@@ -45,7 +45,8 @@ impl<'r> Clock<'r> {
         Clock { field, unit, dates: DateParser::default() }
     }
 
-    #[inline]
+    #[expect(clippy::inline_always, reason = "this runs for every record")]
+    #[inline(always)]
     pub(super) fn read(&mut self, row: usize) -> Time {
         let exponent = self.unit.exponent();
         match self.field.code(row).as_decimal() {

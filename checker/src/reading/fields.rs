@@ -95,8 +95,8 @@ impl<'r> Fields<'r> {
 
         // An enum has its variants without data in the field itself, and the others in its tag.
         let base_name = best.name.strip_suffix(&format!(".{TAG}")).unwrap_or(&best.name);
-        let names = [base_name.to_owned(), format!("{base_name}.{TAG}")];
-        for field in self.unknown.clone().into_iter().filter(|field| names.contains(&field.name)) {
+        let variants = [base_name.to_owned(), format!("{base_name}.{TAG}")];
+        for field in self.unknown.clone().into_iter().filter(|field| variants.contains(&field.name)) {
             self.give(Role::F, field);
         }
     }

@@ -84,12 +84,12 @@ fn with_durations(
         }
         (Some(time), None) => {
             let candidates = Unit::ALL.into_iter().rev().map(|unit| (unit, Units { time, duration: unit }));
-            choose_unit(table, duration, candidates, time, inference)?
+            choose_unit(table, duration, candidates, time, inference)
         }
         (None, Some(duration)) => {
             let candidates = Unit::ALL.into_iter().map(|unit| (unit, Units { time: unit, duration }));
             let likely_unit = if default_unit == Unit::Seconds { default_unit } else { duration };
-            choose_unit(table, time, candidates, likely_unit, inference)?
+            choose_unit(table, time, candidates, likely_unit, inference)
         }
     };
 
@@ -108,13 +108,13 @@ fn choose_unit(
     candidates: impl Iterator<Item = (Unit, Units)>,
     likely_unit: Unit,
     inference: &mut Inference,
-) -> Result<Units, FormatError> {
+) -> Units {
     let mut possible = Vec::new();
     let mut has_sessions = false;
     let mut candidates: Vec<(Unit, Units)> = candidates.collect();
     if let Some(Choice::Unit(stated)) = inference.stated.choice_like(Choice::Unit(likely_unit)) {
         candidates.retain(|(unit, _)| *unit == stated);
-        return Ok(candidates[0].1);
+        return candidates[0].1;
     }
     for (unit, units) in &candidates {
         let Ok(intervals) = read(table, *units) else { continue };
@@ -135,7 +135,7 @@ fn choose_unit(
 
     inference.reading.choose(Choice::Unit(unit));
     inference.ask(Doubt::Unit(field.name.clone()), Scope::AnyVerdict, Choice::Unit(unit), others.collect());
-    Ok(units)
+    units
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

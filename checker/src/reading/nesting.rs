@@ -124,7 +124,7 @@ impl Updates {
             let is_completion = fields.get(Role::Type).is_some_and(|field| {
                 fields::meaning_of(field, &word_of(&field.value(row)), stated) != Some(Meaning::Invoke)
             });
-            let cell = |role| fields.filled(role, row).map(|field| field.value(row)).unwrap_or_default();
+            let cell = |role| fields.filled(role, row).map_or_default(|field| field.value(row));
 
             let response =
                 if is_completion && fields.filled(Role::Result, row).is_none() { Role::Value } else { Role::Result };

@@ -71,7 +71,7 @@ impl<'t, 'r> Outcomes<'t, 'r> {
         let rows = self.table.completions().filter(|row| style != Style::Response || has_word(row));
         let words = find_words(field, rows, self.table, &self.responses, usize::MAX).unwrap_or_default();
 
-        let meanings = Words { field: &field.name, style, words: &words }.explain(inference);
+        let meanings = Words { field: &field.name, style, all: &words }.explain(inference);
         if !meanings.is_empty() {
             self.sources.push(WordSource { field, style, meanings: meanings.into_iter().collect() });
         }

@@ -41,7 +41,7 @@ pub(crate) enum Doubt {
     Rounding,
     #[error("line {0} has no line ending, so it may be cut off")]
     LastLine(u64),
-    #[error("a read returned {0} before any write of it, so the keys may not start empty")]
+    #[error("the reads suggest that a key had the value {0} before the history began")]
     Initial(String),
     #[error("a read returned {}, which may not be a stored value", list_names(.0))]
     ReadResults(Vec<String>),

@@ -23,7 +23,7 @@ pub(super) struct Responses<'t, 'r> {
     /// Whether that field also has the outcomes of reads.
     is_result_returned: bool,
     /// The distinct numbers and booleans that unconditional writes returned, up to a few.
-    write_responses: HashSet<Value>,
+    write_codes: HashSet<Value>,
     /// Whether every number that an update returned is an HTTP status code.
     pub(super) has_status_codes: bool,
 }
@@ -37,7 +37,7 @@ impl<'t, 'r> Responses<'t, 'r> {
             table,
             returned: None,
             is_result_returned: false,
-            write_responses: HashSet::default(),
+            write_codes: HashSet::default(),
             has_status_codes: false,
         };
         responses.survey_updates();
@@ -61,8 +61,8 @@ impl<'t, 'r> Responses<'t, 'r> {
                 has_other_numbers |= http_status(&response).is_none();
             }
             let is_code = matches!(*response, Value::Int(_) | Value::Bool(_));
-            if is_code && self.table.class(row) == Class::Write && self.write_responses.len() < MANY_CODES {
-                self.write_responses.insert(response.into_owned());
+            if is_code && self.table.class(row) == Class::Write && self.write_codes.len() < MANY_CODES {
+                self.write_codes.insert(response.into_owned());
             }
         }
         self.has_status_codes &= !has_other_numbers;
@@ -199,7 +199,7 @@ impl<'t, 'r> Responses<'t, 'r> {
     }
 
     fn has_exit_codes(&self) -> bool {
-        self.write_responses.contains(&Value::Int(0)) && self.write_responses.len() < MANY_CODES
+        self.write_codes.contains(&Value::Int(0)) && self.write_codes.len() < MANY_CODES
     }
 
     /// Returns whether a conditional write or a delete reports if it changed its key. It does not if unconditional
@@ -207,7 +207,7 @@ impl<'t, 'r> Responses<'t, 'r> {
     pub(super) fn reports_change(&self, class: Class, response: &Value) -> bool {
         let is_shared = match response {
             Value::Int(_) => self.has_exit_codes() || self.has_status_codes,
-            Value::Bool(_) => self.write_responses.contains(&Value::Bool(class == Class::Delete)),
+            Value::Bool(_) => self.write_codes.contains(&Value::Bool(class == Class::Delete)),
             _ => false,
         };
         !is_shared && parse_change(response).is_some()

@@ -206,9 +206,14 @@ impl<'r> Table<'r> {
     }
 
     /// Returns the cell of the best field of `role` that has one.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "this runs for every record")]
+    #[inline(always)]
     pub(super) fn cell(&self, role: Role, row: usize) -> Cow<'r, Value> {
-        self.fields.filled(role, row).map_or(Cow::Borrowed(&Value::Nil), |field| field.value(row))
+        match self.fields.all(role) {
+            [] => Cow::Borrowed(&Value::Nil),
+            [field] => field.value(row),
+            _ => self.fields.filled(role, row).map_or_default(|field| field.value(row)),
+        }
     }
 
     /// Returns the key in `row`, or else in the other row of its operation.

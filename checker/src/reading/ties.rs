@@ -27,11 +27,16 @@ pub(crate) struct Endpoint {
 /// Returns the endpoints of `spans` in the order of a history.
 pub(crate) fn order_endpoints(spans: &[Span]) -> Vec<Endpoint> {
     let mut endpoints = Vec::with_capacity(2 * spans.len());
-    for (span, Span { start, end, .. }) in (0..).zip(spans) {
-        endpoints.push(Endpoint { time: *start, is_completion: false, span });
-        endpoints.extend((*end != NEVER).then_some(Endpoint { time: *end, is_completion: true, span }));
-    }
-    endpoints.sort_unstable();
+    let numbered = (0..).zip(spans);
+    endpoints.extend(numbered.clone().map(|(span, Span { start, .. })| Endpoint {
+        time: *start,
+        is_completion: false,
+        span,
+    }));
+    let returned = numbered.filter(|(_, span)| span.end != NEVER);
+    endpoints.extend(returned.map(|(span, Span { end, .. })| Endpoint { time: *end, is_completion: true, span }));
+    // The starts are usually in order, which the stable sort exploits.
+    endpoints.sort();
 
     for tie in endpoints.chunk_by_mut(|first, second| first.time == second.time).filter(|tie| tie.len() > 1) {
         let process_of = |endpoint: &Endpoint| spans[endpoint.span as usize].process;

@@ -32,23 +32,23 @@ pub(super) enum Style {
 pub(super) struct Words<'w> {
     pub(super) field: &'w str,
     pub(super) style: Style,
-    pub(super) words: &'w [Word],
+    pub(super) all: &'w [Word],
 }
 
 impl Words<'_> {
     /// Returns the meaning of each word that is not a success.
     pub(super) fn explain(&self, inference: &mut Inference) -> HashMap<Code, Meaning> {
-        let numbers = Numbers::among(self.words);
+        let numbers = Numbers::among(self.all);
         let mut meanings = HashMap::default();
         let mut open_words = Vec::new();
-        for word in self.words {
+        for word in self.all {
             match self.settled_meaning(word, numbers, &inference.stated) {
                 Some(meaning) => drop(meanings.insert(word.code, meaning)),
                 None => open_words.push(word),
             }
         }
 
-        let successes = self.words.iter().filter(|word| meanings.get(&word.code) == Some(&Meaning::Ok));
+        let successes = self.all.iter().filter(|word| meanings.get(&word.code) == Some(&Meaning::Ok));
         self.ask_about_empty_cells(&successes.clone().collect::<Vec<_>>(), inference);
         let has_success = successes.clone().any(|word| word.updates > 0);
         meanings.extend(self.ask_about(open_words, has_success, inference));
@@ -151,7 +151,7 @@ impl Words<'_> {
 
     /// Adds the first few words that are no success to `reading`, unless they are the names of their meanings.
     fn show_meanings(&self, meanings: &HashMap<Code, Meaning>, reading: &mut Reading) {
-        let words = self.words.iter().map(|word| (word.text(), meanings[&word.code]));
+        let words = self.all.iter().map(|word| (word.text(), meanings[&word.code]));
         let shown = words.filter(|(word, meaning)| *meaning > Meaning::Ok && word != meaning.name());
         for (word, meaning) in shown.take(MANY_CODES).filter(|_| self.style != Style::Error) {
             reading.words.insert((self.field.to_owned(), word), meaning);

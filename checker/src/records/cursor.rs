@@ -143,7 +143,7 @@ impl<'t, 's> Cursor<'t, 's> {
     }
 
     /// Consumes the quoted string at the cursor, unless it has an escape or a control character.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn take_plain_string(&mut self) -> Option<&'t str> {
         let content = self.text.get(self.offset + 1..)?;
         let length = content.bytes().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?;
@@ -156,7 +156,7 @@ impl<'t, 's> Cursor<'t, 's> {
     ///
     /// Returns `None` without advancing if the integer is too long, has a leading zero, or is followed by a byte that
     /// `continues_token` accepts.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn take_simple_int(&mut self, continues_token: impl Fn(u8) -> bool) -> Option<i64> {
         /// A number with more digits might overflow an `i64`.
         const MAX_DIGITS: usize = 18;

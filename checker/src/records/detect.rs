@@ -94,9 +94,9 @@ fn detect_line_format(text: &str) -> Option<Format> {
         Some(Format::Plume)
     } else if is_micro_op(first_line) || is_separator(first_line.trim()) {
         Some(Format::AwditTest)
-    } else if text.lines().any(|line| jepsen_log::parse_log_line(line).is_some()) {
-        Some(Format::JepsenLog)
-    } else if text.lines().any(|line| line.contains("jepsen.")) && Header::find_by_names(text).is_none() {
+    } else if text.lines().any(|line| jepsen_log::parse_log_line(line).is_some())
+        || text.contains("jepsen.") && Header::find_by_names(text).is_none()
+    {
         Some(Format::JepsenLog)
     } else if Header::find_by_names(text).is_none() && text.lines().any(logfmt::is_record) {
         Some(Format::Ndjson)

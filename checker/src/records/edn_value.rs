@@ -70,7 +70,7 @@ pub(crate) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
 }
 
 /// Like [`parse_value`], for the name or the cell of a record's field.
-#[inline]
+#[inline(always)]
 pub(super) fn parse_token<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Token<'t>, ParseError> {
     skip_whitespace(cursor)?;
     match cursor.rest() {
@@ -86,6 +86,10 @@ pub(super) fn parse_token<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Token<'t>, 
         }
         [b'0'..=b'9', ..] if let Some(integer) = cursor.take_simple_int(is_token_byte) => {
             return Ok(Token::Value(Value::Int(integer)));
+        }
+        [b'n', b'i', b'l', next, ..] if !is_token_byte(*next) => {
+            cursor.offset += "nil".len();
+            return Ok(Token::Value(Value::Nil));
         }
         _ => {}
     }
@@ -182,14 +186,26 @@ fn parse_dispatch(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     }
 }
 
+#[inline(always)]
 fn take_token<'t>(cursor: &mut Cursor<'t, '_>) -> &'t str {
     cursor.take_while(is_token_byte)
 }
 
-#[inline]
+/// Whether each byte can be a part of a keyword, a symbol or a number.
+static TOKEN_BYTES: [bool; 256] = {
+    let mut table = [true; 256];
+    let mut byte = 0_u8;
+    while byte <= 0x7f {
+        table[byte as usize] =
+            !matches!(byte, 0..=b' ' | b',' | b';' | b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | 0x7f);
+        byte += 1;
+    }
+    table
+};
+
+#[inline(always)]
 fn is_token_byte(byte: u8) -> bool {
-    byte.is_ascii_lowercase()
-        || !matches!(byte, 0..=b' ' | b',' | b';' | b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | 0x7f)
+    TOKEN_BYTES[usize::from(byte)]
 }
 
 fn parse_character(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {

@@ -97,14 +97,14 @@ impl Codes {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn push(&mut self, code: u64) {
         while !self.try_push(code) {
             self.widen();
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn try_push(&mut self, code: u64) -> bool {
         match self {
             Codes::Bytes(codes) => u8::try_from(code).map(|code| codes.push(code)).is_ok(),
@@ -172,7 +172,7 @@ impl Field {
     }
 
     /// Like [`Field::set`], for an encoded cell. Returns the bytes that the field has grown by since the last call.
-    #[inline]
+    #[inline(always)]
     pub(super) fn set_code(&mut self, row: usize, code: Code) -> usize {
         if code == Code::NIL {
             return 0;
@@ -187,7 +187,7 @@ impl Field {
         (skipped_rows + 1) * size_of::<Code>() + std::mem::take(&mut self.new_bytes)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn encode(&mut self, token: Token<'_>) -> Code {
         match token {
             Token::Value(Value::Nil) => Code::NIL,
@@ -204,7 +204,7 @@ impl Field {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn encode_text(&mut self, text: &str) -> Code {
         let code = match pack(text) {
             Some(word) => self.word_codes.get(&word),

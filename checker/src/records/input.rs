@@ -153,6 +153,7 @@ impl<'r> Input<'r> {
     }
 
     /// Skips whitespace and comments, and returns the next character. EDN treats commas as whitespace.
+    #[inline]
     pub(super) fn peek_token(&mut self, syntax: Syntax) -> Result<Option<char>, FormatError> {
         loop {
             match self.rest().chars().next() {
@@ -161,7 +162,7 @@ impl<'r> Input<'r> {
                 Some('\n') => self.consume(1, 1)?,
                 Some(' ' | '\t' | '\r' | '\x0c') => self.offset += 1,
                 Some(',') if syntax == Syntax::Edn => self.offset += 1,
-                Some(';') if syntax == Syntax::Edn => drop(self.next_line()?),
+                Some(';') if syntax == Syntax::Edn => _ = self.next_line()?,
                 token => return Ok(token),
             }
         }
@@ -204,7 +205,8 @@ impl<'r> Input<'r> {
 
 #[inline]
 fn count_lines(bytes: &[u8]) -> u64 {
-    memchr::memchr_iter(b'\n', bytes).count() as u64
+    // Most records are on one line, and a search is faster than a count.
+    memchr::memchr(b'\n', bytes).map_or(0, |first| memchr::memchr_iter(b'\n', &bytes[first..]).count() as u64)
 }
 
 fn read_error(line: u64, error: &io::Error) -> FormatError {

@@ -56,7 +56,7 @@ pub(super) fn parse_lines(input: &mut Input<'_>, sink: &mut Sink) -> Result<(), 
             // An array that has lost its brackets still has commas.
             ',' if sink.records.len() > 0 => input.consume(1, 0)?,
             // This is a comment or a Markdown code fence.
-            '/' | '`' => drop(input.next_line()?),
+            '/' | '`' => _ = input.next_line()?,
             _ if token.is_ascii_alphanumeric() || token == '[' => {
                 let line = input.next_line()?.expect("the line has a token");
                 if token == '[' && !logfmt::is_record(line.text) {

@@ -4,6 +4,8 @@
 //! record length, the nesting depth and the memory use. No crate for JSON, EDN or CSV has all three limits, keeps the
 //! text of numbers, and counts lines with every line ending.
 
+#![expect(clippy::inline_always, reason = "these functions run for every cell, and the compiler would not inline them")]
+
 mod awdit;
 mod cells;
 mod code_map;

@@ -87,7 +87,7 @@ pub(super) struct Members<'s> {
 impl Members<'_> {
     /// Consumes the name of a member, and returns its field. `parse` returns the name, and whether it consumed the
     /// delimiter that ends the name. Only then do the same bytes always spell the same name.
-    #[inline]
+    #[inline(always)]
     pub(super) fn take_name<'t, N: AsRef<str>>(
         &mut self,
         cursor: &mut Cursor<'t, '_>,
@@ -112,7 +112,7 @@ impl Members<'_> {
     }
 
     /// Adds the cell that ends at the cursor.
-    #[inline]
+    #[inline(always)]
     pub(super) fn push(&mut self, cursor: &Cursor<'_, '_>, field: usize, cell: Token<'_>) -> Result<(), ParseError> {
         require_more_text(cursor)?;
         self.row.cells.push((field, self.records.fields[field].encode(cell)));

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
+use super::clean_appends::is_clean;
 use super::cycles::Dependency;
 use super::decode::{Mop, Txns};
 use super::findings::TransactionAnomaly;
@@ -44,16 +45,22 @@ impl Checker for ListAppend {
 
 /// Finds the anomalies in a history of list-append transactions.
 pub fn analyze(history: &History) -> Analysis {
-    let mut analysis = Analysis::default();
-    let txns = match Txns::decode(history, "append") {
-        Ok(txns) => txns,
-        Err(problem) => return Analysis { problem: Some(problem), ..analysis }.finish(),
-    };
-    analysis.vacuous = !txns.has_reads();
-    let lists = Lists::new(&txns);
+    match Txns::decode(history, "append") {
+        Ok(txns) if is_clean(&txns) => {
+            Analysis { vacuous: !txns.has_reads(), fractures_sought: true, ..Analysis::default() }.finish()
+        }
+        Ok(txns) => find_anomalies(&txns),
+        Err(problem) => Analysis { problem: Some(problem), ..Analysis::default() }.finish(),
+    }
+}
+
+/// Searches for every kind of anomaly.
+pub(super) fn find_anomalies(txns: &Txns<'_>) -> Analysis {
+    let mut analysis = Analysis { vacuous: !txns.has_reads(), ..Analysis::default() };
+    let lists = Lists::new(txns);
     cases::check_internal_consistency(&lists, &mut analysis);
     cases::check_lists(&lists, &mut analysis);
-    super::lost_update::find_lost_updates(&txns, &mut analysis, |mop| {
+    super::lost_update::find_lost_updates(txns, &mut analysis, |mop| {
         let list = mop.list();
         (list.len(), list.last())
     });

@@ -36,6 +36,8 @@ fn a_verdict_that_depends_on_the_meaning_of_the_values_is_a_question() {
         ("cas-register", "cas [0 1]; read -> 1", "--init 0"),
         ("rw-register/serializable", "txn [[:r :x nil]] -> [[:r :x 0]]", "--init 0"),
         ("counter", "read -> 100; add 1; read -> 101", "--init 100"),
+        ("counter", "add 1; read -> 101; add 2; read -> 103", "--init 100"),
+        ("counter-lin", "inc -> 101; inc -> 102", "--init 100"),
         ("register", "write [:a 1]; write [:b 2]; read -> [:a 1]", "values=independent"),
         ("counter", "add 1; add 2; add 3; read -> 3", "values=results"),
         ("register", "write 1; read -> \"timeout\"", "read:timeout=info"),
@@ -52,6 +54,7 @@ fn a_violation_that_no_reading_explains_stands() {
         ("register", "write 1; delete -> true; delete -> true"),
         ("counter", "read -> 0; add 1; read -> 2"),
         ("counter", "add; read -> 5"),
+        ("counter", "add 1; read -> 1; add 2; read -> 5"),
         ("counter", "add 8; add -3; read -> 2"),
         ("total-queue", "enqueue 1; drain -> []"),
     ] {

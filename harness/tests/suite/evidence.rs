@@ -60,8 +60,9 @@ fn durable_and_eventual_work_for_every_data_type() {
 
 #[test]
 fn a_counter_with_an_unknown_start_is_inconclusive() {
-    let output = check("add 1 -> 1; add 1 -> 1 | read nil -> 101", "--model durable");
-    assert_eq!((output.code, output.stderr.contains("--init")), (2, true));
+    let history = "add 1 -> 1; add 1 -> 1 | read nil -> 101";
+    let codes = ["", " --init 99", " --init 100"].map(|init| check(history, &format!("--model durable{init}")).code);
+    assert_eq!(codes, [2, 0, 1]);
 }
 
 #[test]

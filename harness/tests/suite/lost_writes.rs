@@ -46,17 +46,17 @@ fn a_run_without_an_acknowledged_write_is_inconclusive() {
 }
 
 #[test]
-fn check_warns_about_a_history_without_a_completed_read() {
+fn check_needs_a_read_or_a_condition_that_follows_a_write() {
     let dir = tempfile::tempdir().unwrap();
-    for (read_outcome, warns) in [("ok", false), ("fail", true)] {
-        let events = [("invoke", "write 1"), ("ok", "write 1"), ("invoke", "cas [1 2]"), ("ok", "cas [1 2]")];
+    for (second, read_outcome, code) in [("write 2", "ok", 0), ("cas [1 2]", "fail", 0), ("write 2", "fail", 2)] {
+        let events = [("invoke", "write 1"), ("ok", "write 1"), ("invoke", second), ("ok", second)];
         let lines = events.into_iter().chain([("invoke", "read nil"), (read_outcome, "read 2")]);
         let lines =
             lines.map(|(kind, op)| format!("{{:process 0 :type :{kind} :f :{}}}", op.replacen(' ', " :value ", 1)));
         fs::write(dir.path().join("h.edn"), lines.collect::<Vec<_>>().join("\n")).unwrap();
 
         for command in ["check h.edn", "check h.edn --model cas-register"] {
-            assert_eq!(run_in(dir.path(), command).stderr.contains("no read completed"), warns, "{command}");
+            assert_eq!(run_in(dir.path(), command).code, code, "{second}, {read_outcome}: {command}");
         }
     }
 }

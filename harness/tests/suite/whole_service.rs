@@ -69,7 +69,7 @@ fn the_setup_of_a_long_run_creates_every_link() {
     case.plan.finale.clear();
 
     let Trial { case, recording, .. } = Trial::run(case).unwrap();
-    let creates = recording.history.events().filter(|event| event.kind == Kind::Ok && &*event.f == "create");
+    let creates = recording.history.events().filter(|event| event.kind == Kind::Ok && event.f == "create");
     let links: BTreeSet<&Value> = creates.map(|event| event.key).collect();
     assert_eq!(links.len(), case.setup.len());
 }
@@ -182,14 +182,14 @@ fn repeated_creates_do_not_prevent_a_verdict_on_session_guarantees() {
 }
 
 #[test]
-fn check_names_the_results_that_it_does_not_check() {
+fn the_result_of_an_append_is_only_an_acknowledgment() {
     let dir = tempfile::tempdir().unwrap();
-    for (result, warns) in [("", false), ("x", true)] {
+    for (result, read, code) in [("", "a", 0), ("v1", "a", 0), ("v1", "", 1)] {
         let history = serde_json::json!([
             {"ClientId": 0, "Input": {"Op": "Append", "Key": "k", "Value": "a"}, "Call": 1, "Output": {"Value": result}, "Return": 2},
-            {"ClientId": 0, "Input": {"Op": "Get", "Key": "k"}, "Call": 3, "Output": {"Value": "a"}, "Return": 4},
+            {"ClientId": 0, "Input": {"Op": "Get", "Key": "k"}, "Call": 3, "Output": {"Value": read}, "Return": 4},
         ]);
         fs::write(dir.path().join("h.json"), history.to_string()).unwrap();
-        assert_eq!(run_in(dir.path(), "check h.json").stderr.contains("are not checked"), warns);
+        assert_eq!(run_in(dir.path(), "check h.json").code, code, "{result}, {read}");
     }
 }
