@@ -23,7 +23,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`history`] | Events, operations and values, with statistics |
+//! | [`history`] | Events, operations and values |
 //! | [`lint`] | Checking that a history is well formed |
 //! | [`data`] | The reads and writes of each key |
 //! | [`formats`] | Reading and writing files: bytes become `records`, and a `reading` of the records gives a history |

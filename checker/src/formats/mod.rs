@@ -9,8 +9,6 @@ mod edn;
 mod jsonl;
 mod test_options;
 mod test_results;
-#[cfg(test)]
-mod tests;
 
 use std::io::{self, BufRead, Write};
 
@@ -31,7 +29,8 @@ pub fn read(bytes: impl BufRead, format: Option<Format>) -> Result<Imported, For
 /// Like [`read`], but with custom resource limits.
 pub fn read_with_limits(bytes: impl BufRead, format: Option<Format>, limits: Limits) -> Result<Imported, FormatError> {
     let records = Records::parse(bytes, format, limits)?;
-    Imported::literal(&records).map_or_else(|| Source::new(records, Reading::default()).import(), Ok)
+    let literal = if records.is_native { Imported::literal(&records) } else { None };
+    literal.map_or_else(|| Source::new(records, Reading::default()).import(), Ok)
 }
 
 /// Writes `history` in the given format. Returns an error of kind `Unsupported` if the format is read-only.

@@ -6,7 +6,6 @@
 //! | `store` | The [`History`] type, which keeps its events in a `column` per field and in `tables` |
 //! | `operation` | An invocation with its completion |
 //! | `pairing` | Pairs each completion with its invocation |
-//! | [`stats`] | Availability and latency statistics |
 //!
 //! The terminology is Jepsen's. A *process* is a logical thread that performs one operation at a time, and it ends
 //! after an operation whose outcome is unknown. An *operation* is an invocation and at most one completion. The
@@ -19,8 +18,6 @@ mod operation;
 mod pairing;
 #[cfg(test)]
 pub(crate) mod random;
-#[doc(hidden)]
-pub mod stats;
 mod store;
 mod tables;
 #[cfg(test)]

@@ -60,7 +60,7 @@ pub(super) fn is_marker(init: &str) -> bool {
     init.starts_with(['(', '<']) && init.ends_with([')', '>']) && !init.contains(|digit: char| digit.is_ascii_digit())
 }
 
-/// Applies the settings that say what the words other than nil that reads returned mean.
+/// Applies the `read:WORD=RESULT` settings, except the setting for nil.
 pub(super) fn apply(history: &mut Cow<'_, History>, initial: &Value, read_results: &BTreeMap<String, ReadResult>) {
     let mut results = read_results.clone();
     results.remove(NIL);
@@ -105,7 +105,7 @@ pub(super) fn change_reads(
     }
 }
 
-/// Returns the results that nobody wrote, and that look like the marker of a missing key or of an error.
+/// Returns the results that no client wrote, and that look like the marker of a missing key or of an error.
 fn doubtful_results<'h>(history: &'h History, initial: &Value) -> BTreeSet<&'h Value> {
     let is_word =
         |value: &Value| value.as_text().is_some_and(|text| !text.contains(|digit: char| digit.is_ascii_digit()));
@@ -129,7 +129,7 @@ fn doubtful_results<'h>(history: &'h History, initial: &Value) -> BTreeSet<&'h V
     unwritten.into_iter().filter(is_doubtful).collect()
 }
 
-/// Asks what the results that nobody wrote mean. Only a register can read 0 for a missing key without being wrong.
+/// Asks for the meaning of the results that no client wrote. Only a register can read 0 for a missing key without being wrong.
 pub(super) fn questions(model: &str, history: &History, initial: &Value, stated: &Reading) -> Vec<Question> {
     /// The number of words that a question lists. More words are answered together.
     const MAX_LISTED_WORDS: usize = 3;

@@ -86,7 +86,7 @@ fn first_values(object: Object, history: &History) -> BTreeMap<&Value, Value> {
     values
 }
 
-/// What the reads of one counter say about its start.
+/// The evidence for the initial value of one counter.
 #[derive(Default)]
 struct Count {
     /// The sum of the increments so far, or `None` before the first update.

@@ -1,4 +1,4 @@
-//! Checks a file under every reading that it leaves open. A verdict stands only if it holds under all of them.
+//! Checks a file under every reading that it leaves open. A verdict must hold under all of them.
 //!
 //! The search starts at the most likely reading. Each answer to one of its open questions gives another reading, which
 //! may raise further questions. The first reading with a different verdict therefore needs the fewest options.
@@ -199,7 +199,7 @@ impl Standing {
 /// A breadth-first search for readings that overturn the verdicts of the first reading.
 struct Search {
     standings: Vec<Standing>,
-    /// For each verdict, the reason why it does not stand.
+    /// For each verdict, the reason why it became inconclusive.
     overturned: Vec<Option<String>>,
     queue: VecDeque<Alternative>,
     seen: BTreeSet<Reading>,
@@ -221,7 +221,7 @@ impl Search {
         search
     }
 
-    /// Returns the next reading to try. Past the limit, no verdict stands.
+    /// Returns the next reading to try. Past the limit, every verdict becomes inconclusive.
     fn next(&mut self) -> Option<Alternative> {
         let alternative = self.queue.pop_front().filter(|_| self.overturned.contains(&None))?;
         self.tried_count += 1;

@@ -1,4 +1,4 @@
-//! Says what a model requires or leaves unchecked, where that may surprise the reader of a verdict.
+//! Reports the requirements and omissions of a model that may surprise the reader of a verdict.
 
 use super::results::UpdateResults;
 use super::{Interpretation, inference};

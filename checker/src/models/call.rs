@@ -28,7 +28,7 @@ impl<Op, Ret> Call<Op, Ret> {
         self.ret == PENDING
     }
 
-    /// Returns whether this call returned before `other` was invoked, judging by their times or by their process.
+    /// Returns whether this call returned before `other` was invoked, according to their times or their process.
     pub(crate) fn precedes(&self, other: &Call<Op, Ret>) -> bool {
         self.ret < other.call || !self.is_pending() && self.process == other.process && self.call < other.call
     }

@@ -86,8 +86,8 @@ impl<'u, 'h> OwnUpdates<'u, 'h> {
         OwnUpdates(by_process)
     }
 
-    /// Returns the amounts that overlap `read` only because the clock is coarse. The read must include those with `true`,
-    /// and cannot include the others.
+    /// Returns the amounts that overlap `read` only because the clock is coarse. Each amount comes with `true` if the read
+    /// must include it, and `false` if the read cannot include it.
     fn tied_with(&self, read: &Operation<'h>) -> impl Iterator<Item = (i128, bool)> {
         let own = self.0.get(&read.process()).map_or(&[][..], Vec::as_slice);
         let (earlier, later) = own.split_at(own.partition_point(|add| add.operation.invoked_at() < read.invoked_at()));

@@ -144,7 +144,7 @@ enum Overlaps {
     Most,
 }
 
-/// Says how many operations last over twice as long as the time until their client's next operation. Returns `None` if no
+/// Estimates how many operations last over twice as long as the time until their client's next operation. Returns `None` if no
 /// client has two operations.
 fn overlapping_share(table: &Table<'_>, intervals: &Intervals) -> Option<Overlaps> {
     let mut intervals = intervals.all.clone();

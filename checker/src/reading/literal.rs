@@ -7,9 +7,9 @@ use crate::records::{Field, NATIVE_FIELDS, Records};
 use crate::vocabulary::outcomes::parse_kind;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// Returns `None` if netsplit could not have written `records`.
+/// Returns `None` if `records` has other fields or cells than netsplit writes.
 pub(super) fn history(records: &Records) -> Option<History> {
-    if !records.is_native || !records.fields.iter().all(|field| NATIVE_FIELDS.contains(&&*field.name)) {
+    if !records.fields.iter().all(|field| NATIVE_FIELDS.contains(&&*field.name)) {
         return None;
     }
     let empty = Field::new("");

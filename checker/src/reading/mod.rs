@@ -122,7 +122,7 @@ fn import(records: &Records, stated: Reading) -> Result<Imported, FormatError> {
 }
 
 impl Imported {
-    /// Takes a file as netsplit writes it literally. Returns `None` for any other file.
+    /// Takes every cell literally. Returns `None` unless the fields are those that netsplit writes.
     pub fn literal(records: &Records) -> Option<Imported> {
         Some(Imported::new(literal::history(records)?, records))
     }

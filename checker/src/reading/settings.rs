@@ -10,13 +10,13 @@ use crate::excerpt::{quote_name, truncate_for_display};
 use crate::vocabulary::outcomes::Meaning;
 use crate::vocabulary::roles::{Role, Unit};
 
-/// The word that stands for every word of a field that has no other meaning.
+/// The wildcard for every word of a field that has no other meaning.
 pub(crate) const ANY_WORD: &str = "*";
 
 /// The name of the field for a role that no field has.
 const NO_FIELD: &str = "none";
 
-/// What the records of a file mean. A part that is not set is inferred from the file.
+/// The meaning of a file's records. A part that is not set is inferred from the file.
 ///
 /// Each part has a text form, such as `key=sku` or `state:lost=info`.
 ///
@@ -43,7 +43,7 @@ pub struct Reading {
     pub init: Option<String>,
 }
 
-/// What it means that a successful read returned a certain value.
+/// The meaning of a value that a successful read returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ReadResult {
     /// The key had that value.
@@ -193,7 +193,7 @@ impl Reading {
     }
 }
 
-/// Returns the text that stands for `value` in a setting.
+/// Returns the text that represents `value` in a setting.
 pub(crate) fn word_of(value: &Value) -> Cow<'_, str> {
     match value {
         Value::Text(text) if !text.is_empty() => Cow::Borrowed(text),

@@ -28,7 +28,7 @@ pub(super) enum Layout {
     Sessions,
 }
 
-/// What a record describes.
+/// The part of a history that a record describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RowKind {
     Invocation,

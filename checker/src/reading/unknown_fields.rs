@@ -1,4 +1,4 @@
-//! Finds the roles that a field with an unknown name could have, judging by its cells.
+//! Finds the roles that a field with an unknown name could have, based on its cells.
 
 use super::Reading;
 use super::fields::last_part;
@@ -188,6 +188,11 @@ fn ask_about_keys(table: &Table<'_>, unknown: &[&Field], inference: &mut Inferen
 
 /// A key has several values, and a read shares one of them with another operation. An ID has a new value each time.
 fn may_be_key(field: &Field, table: &Table<'_>) -> bool {
+    // A key that differs between zones is the very violation that a replicated store must not have.
+    if roles::is_label(&field.name) && table.fields.has(Role::Key) {
+        return false;
+    }
+
     let mut of_reads = HashSet::default();
     let mut of_updates = HashSet::default();
     let mut count = 0;

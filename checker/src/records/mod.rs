@@ -53,7 +53,7 @@ pub struct Records {
     len: usize,
     /// The row and line of each record that does not start on the line after the previous record.
     line_jumps: Vec<(usize, u64)>,
-    /// Whether netsplit could have written the file, judging by its syntax.
+    /// Whether netsplit could have written the file, based on its syntax.
     pub(crate) is_native: bool,
     /// Whether the order of records from different clients can reflect real time.
     pub(crate) has_real_time: bool,

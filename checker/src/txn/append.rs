@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
-use super::clean_appends::is_clean;
 use super::cycles::Dependency;
 use super::decode::{Mop, Txns};
 use super::findings::TransactionAnomaly;
@@ -46,16 +45,12 @@ impl Checker for ListAppend {
 /// Finds the anomalies in a history of list-append transactions.
 pub fn analyze(history: &History) -> Analysis {
     match Txns::decode(history, "append") {
-        Ok(txns) if is_clean(&txns) => {
-            Analysis { vacuous: !txns.has_reads(), fractures_sought: true, ..Analysis::default() }.finish()
-        }
         Ok(txns) => find_anomalies(&txns),
         Err(problem) => Analysis { problem: Some(problem), ..Analysis::default() }.finish(),
     }
 }
 
-/// Searches for every kind of anomaly.
-pub(super) fn find_anomalies(txns: &Txns<'_>) -> Analysis {
+fn find_anomalies(txns: &Txns<'_>) -> Analysis {
     let mut analysis = Analysis { vacuous: !txns.has_reads(), ..Analysis::default() };
     let lists = Lists::new(txns);
     cases::check_internal_consistency(&lists, &mut analysis);

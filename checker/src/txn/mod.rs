@@ -3,7 +3,7 @@
 //!
 //! [`definitions`] has a table of what each level forbids, with sources.
 //!
-//! [`ListAppend`] and [`RwRegister`] build a dependency graph of the transactions and search it for cycles.
+//! [`analyze_list_append`] and [`analyze_rw_register`] build a dependency graph of the transactions and search it for cycles.
 //! [`levels_up_to`] decides which levels sessions of reads and writes satisfy when no real-time information is
 //! available. [`bank`], [`swap`], [`long_fork`] and [`causal_reverse`] each detect one anomaly, in a workload designed
 //! to expose it.
@@ -16,7 +16,6 @@ mod append_cases;
 mod axioms;
 pub mod bank;
 pub mod causal_reverse;
-mod clean_appends;
 mod components;
 pub(crate) mod cycles;
 mod decode;
@@ -55,7 +54,7 @@ mod versions;
 pub use analysis::Analysis;
 pub use append::{ListAppend, analyze as analyze_list_append};
 pub use model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
-pub use register::{Assumptions, RwRegister, UnwrittenValuePolicy, analyze as analyze_rw_register};
+pub use register::{Assumptions, UnwrittenValuePolicy, analyze as analyze_rw_register};
 #[cfg(test)]
 use register_levels::check_register_levels;
 pub use session::{SESSION_LEVELS, levels_up_to};

@@ -465,20 +465,6 @@ fn damaged_registers_match_brute_force() {
     }
 }
 
-#[test]
-fn the_proof_of_a_clean_history_agrees_with_brute_force_and_the_full_analysis() {
-    for (seed, txns) in damaged_histories(DataType::Lists) {
-        let history = build_history(&txns, DataType::Lists);
-        let decoded = decode::Txns::decode(&history, "append").unwrap();
-        let is_satisfied = is_serializable(&txns, DataType::Lists, OrderConstraint::RealTime, &State::default(), 0);
-
-        let is_clean = clean_appends::is_clean(&decoded);
-        assert_eq!(is_clean, is_satisfied && !has_duplicate_write(&txns), "seed {seed}: {txns:?}");
-        let full_analysis = append::find_anomalies(&decoded);
-        assert_eq!(analyze_list_append(&history), full_analysis, "seed {seed}: {txns:?}");
-    }
-}
-
 /// Returns whether some commit order that starts with `order` satisfies the axiom of `level` (Biswas & Enea, OOPSLA
 /// 2019, figure 2).
 fn has_valid_commit_order(txns: &[Txn], level: Model, order: &mut Vec<usize>) -> bool {

@@ -14,7 +14,7 @@ use super::model::{Anomaly, Model};
 use super::versions::{Versions, external_accesses};
 use crate::collect_map::CollectMap;
 use crate::hash::{BuildWordHasher, HashMap};
-use crate::{Checker, History, Value, Verdict};
+use crate::{History, Value};
 
 /// The per-key assumptions that are used to infer version orders. The initial version (nil) always comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,38 +71,6 @@ impl Assumptions {
             linearizable_keys: implied.contains(&Model::StrictSerializable),
             unwritten: UnwrittenValuePolicy::Garbage,
         }
-    }
-}
-
-/// Checks transactions that read registers and write unique values to them.
-#[derive(Clone, Copy, Debug)]
-pub struct RwRegister {
-    /// The model that the system claims to provide.
-    pub expected: Model,
-    /// The per-key assumptions. An invalid verdict means that either the model or one of these assumptions is violated.
-    pub assumptions: Assumptions,
-}
-
-impl RwRegister {
-    /// Creates a checker for `expected` that uses only the assumptions that `expected` implies.
-    pub fn for_model(expected: Model) -> RwRegister {
-        RwRegister { expected, assumptions: Assumptions::implied_by(expected) }
-    }
-}
-
-impl Default for RwRegister {
-    fn default() -> RwRegister {
-        RwRegister::for_model(Model::StrictSerializable)
-    }
-}
-
-impl Checker for RwRegister {
-    fn name(&self) -> &'static str {
-        "rw-register"
-    }
-
-    fn check(&self, history: &History) -> Verdict {
-        analyze(history, self.assumptions).verdict(self.expected)
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{is_listed, split_words};
 use crate::{Kind, Value};
 
-/// What a word says about the operation in whose record it appears.
+/// The meaning of a word for the operation in whose record it appears.
 ///
 /// If several fields say something, the greatest variant wins. An error therefore does not weaken a stated `fail`, and
 /// an operation that may have taken effect is never taken to have failed.

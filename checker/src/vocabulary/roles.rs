@@ -80,7 +80,8 @@ const FLAGS: [(&str, Meaning, Meaning); 7] = [
     ("swapped", Meaning::Ok, Meaning::Rejected),
 ];
 
-/// The words in the names of fields that describe where a request went. Such a field is never an outcome.
+/// The words in the names of fields that describe where a request went. Such a field is never an outcome, and
+/// never qualifies a key.
 const LABELS: &str = "zone az region dc datacenter rack trace span";
 
 /// The unit of a time or a duration.

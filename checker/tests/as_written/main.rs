@@ -12,6 +12,7 @@ mod questions;
 mod request_matching;
 mod responses;
 mod rounded_times;
+mod syntax;
 mod tables;
 mod timeouts;
 mod tuples;

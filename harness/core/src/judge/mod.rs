@@ -42,6 +42,7 @@ mod run;
 pub mod scenario_coverage;
 pub mod signature;
 pub mod sources;
+pub mod stats;
 pub mod stored;
 mod surviving_copies;
 pub mod unanswered;
@@ -49,7 +50,6 @@ pub mod unanswered;
 use std::time::Duration;
 
 pub use netsplit_checker::facts::{CheckerResult, HistoryChecks};
-use netsplit_checker::history::stats::{Stats, Summary};
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
 use serde::{Deserialize, Serialize};
@@ -60,6 +60,7 @@ use self::experiment::Experiment;
 pub use self::run::{JUDGE, Judge, Run, run_checkers};
 pub use self::signature::Signature;
 use self::sources::CommonSources;
+use self::stats::{Stats, Summary};
 use crate::plan::case::Case;
 use crate::recording::{Recording, StuckNode, digest};
 

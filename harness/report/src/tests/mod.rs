@@ -24,8 +24,8 @@ mod untrusted;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::history::stats::Stats;
 use netsplit_checker::{Actor, Cause, Event, Evidence, History, Kind, Value, Verdict};
+use netsplit_core::judge::stats::Stats;
 use netsplit_nemesis::{CutKind, Fault, MessageFault, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_systems::shortener::redis::buggy::STALE_CACHE;

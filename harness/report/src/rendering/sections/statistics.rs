@@ -1,9 +1,9 @@
 //! The statistics section, which summarizes operation outcomes. For set and auction workloads, it also summarizes the
 //! elements or items.
 
-use netsplit_checker::history::stats::Summary;
 use netsplit_checker::objects::auction;
 use netsplit_checker::objects::set_full::{Counts, SetFull};
+use netsplit_core::judge::stats::Summary;
 
 use crate::facts::context::ReportContext;
 use crate::judge::availability::MainPhase;

@@ -6,11 +6,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_checker::history::PairingError;
+use netsplit_checker::{History, Operation, Outcome};
 use serde::{Deserialize, Serialize};
-
-use crate::collect_map::CollectMap;
-use crate::history::{Operation, PairingError};
-use crate::{History, Outcome};
 
 /// The exact latency percentiles of the `ok` operations, by the nearest-rank method.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -132,7 +130,7 @@ fn summarize_by<'a, 'h: 'a>(
             counters.entry(group_name).or_default().add(operation);
         }
     }
-    counters.into_iter().map(|(group_name, tally)| (group_name.to_owned(), tally.summary())).collect_map()
+    counters.into_iter().map(|(group_name, tally)| (group_name.to_owned(), tally.summary())).collect()
 }
 
 fn node_name<'h>(operation: &Operation<'h>) -> Option<&'h str> {
@@ -207,19 +205,31 @@ fn for_each_window(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::history::notation::parse_history;
+    use netsplit_checker::{Actor, Event, Kind};
 
-    const SAMPLE_HISTORY: &str = "
-        0@n1 invoke read
-        0@n1 ok read 1
-        1@n2 invoke write 1
-        0@n1 invoke read
-        0@n1 fail read
-        1@n2 info write 1
-        2@n1 invoke read
-        2@n1 ok read 1
-        3@n1 invoke read";
+    use super::*;
+
+    /// Returns a history with one event per millisecond.
+    fn sample_history() -> History {
+        let events = [
+            (0, "n1", Kind::Invoke, "read"),
+            (0, "n1", Kind::Ok, "read"),
+            (1, "n2", Kind::Invoke, "write"),
+            (0, "n1", Kind::Invoke, "read"),
+            (0, "n1", Kind::Fail, "read"),
+            (1, "n2", Kind::Info, "write"),
+            (2, "n1", Kind::Invoke, "read"),
+            (2, "n1", Kind::Ok, "read"),
+            (3, "n1", Kind::Invoke, "read"),
+        ];
+        let to_event = |(index, (process, node, kind, f))| Event {
+            index,
+            time: ms(index),
+            node: Some(node),
+            ..Event::new(Actor::Process(process), kind, f)
+        };
+        (0..).zip(events).map(to_event).collect()
+    }
 
     fn ms(millis: u64) -> Duration {
         Duration::from_millis(millis)
@@ -227,7 +237,7 @@ mod tests {
 
     #[test]
     fn counts_by_outcome_operation_and_node() {
-        let stats = Stats::from_history(&parse_history(SAMPLE_HISTORY), &[]).unwrap();
+        let stats = Stats::from_history(&sample_history(), &[]).unwrap();
         let outcome_counts = |summary: &Summary| (summary.ok, summary.fail, summary.info);
         assert_eq!(outcome_counts(&stats.overall), (2, 1, 2));
         assert_eq!(stats.overall.availability_permille, Some(400));
@@ -239,7 +249,7 @@ mod tests {
 
     #[test]
     fn window_counts_overlapping_operations() {
-        let stats = Stats::from_history(&parse_history(SAMPLE_HISTORY), &[(ms(4), ms(5))]).unwrap();
+        let stats = Stats::from_history(&sample_history(), &[(ms(4), ms(5))]).unwrap();
         let window = &stats.windows[0];
         assert_eq!((window.overall.ok, window.overall.fail, window.overall.info), (0, 1, 1));
         assert_eq!(window.per_node["n1"].fail, 1);
@@ -248,7 +258,7 @@ mod tests {
 
     #[test]
     fn the_sweep_agrees_with_a_scan_for_every_pair_of_windows() {
-        let history = parse_history(SAMPLE_HISTORY);
+        let history = sample_history();
         let operations = history.operations().unwrap();
         let windows: Vec<_> = (0..10).flat_map(|from| (from..10).map(move |to| (ms(from), ms(to)))).collect();
         for pair in windows.iter().flat_map(|first| windows.iter().map(|second| [*first, *second])) {

@@ -3,11 +3,9 @@
 use std::io::Write as _;
 use std::time::Duration;
 
+use netsplit_checker::formats::{Format, Imported, Limits, Records, read, read_with_limits, write};
+use netsplit_checker::{Actor, Event, History, Kind, Value};
 use proptest::prelude::*;
-
-use super::*;
-use crate::vocabulary::outcomes::kind_name;
-use crate::{Actor, Event, Kind, Value};
 
 fn arb_text() -> impl Strategy<Value = String> {
     prop_oneof![
@@ -94,9 +92,8 @@ proptest! {
             .map(|(index, event)| Event { index, time: Duration::from_nanos(event.time.as_secs()), ..event })
             .collect();
         let bytes = serialize(Format::Edn, &history);
-        let mut records = Records::parse(&bytes[..], Some(Format::Edn), Limits::default()).unwrap();
+        let records = Records::parse(&bytes[..], Some(Format::Edn), Limits::default()).unwrap();
         // Random events are no operations, so they must be taken literally.
-        records.is_native = true;
         let imported = Imported::literal(&records).unwrap();
         prop_assert_eq!(&imported.history, &history, "{}", String::from_utf8_lossy(&bytes));
     }
@@ -116,7 +113,7 @@ fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
         format!(
             "{} {} {} {} {} {error}",
             format_actor(event.process),
-            kind_name(event.kind),
+            format!("{:?}", event.kind).to_lowercase(),
             event.f,
             event.key,
             event.value
@@ -309,7 +306,7 @@ fn errors_include_the_line_and_the_reason() {
     );
     assert_eq!(
         error_message(Format::Csv, b"index,time,process,node,type,f,key,value,error\n0,1,0,,invoke,read,,,\n1,2"),
-        FormatError::cut_off(3).to_string()
+        "line 3: the last line seems to be cut off; remove it, or add a line ending if it is complete"
     );
 }
 
