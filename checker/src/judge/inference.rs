@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use super::registry::EMPTY_START_MODELS;
 use super::results::UpdateResults;
 use super::{MULTI_KEY_MODELS, tuples};
-use crate::{History, Kind, Value};
+use crate::linearizable::Options;
+use crate::{History, Kind, Value, Verdict};
 
 const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
 const COUNTER_OPS: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
@@ -34,7 +35,7 @@ const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
 ];
 
 /// Alternative names for operations, each with the name that the models use.
-const ALIASES: [(&str, &str); 17] = [
+const ALIASES: [(&str, &str); 19] = [
     ("r", "read"),
     ("w", "write"),
     ("get", "read"),
@@ -43,6 +44,8 @@ const ALIASES: [(&str, &str); 17] = [
     ("set", "write"),
     ("store", "write"),
     ("update", "write"),
+    ("push", "enqueue"),
+    ("pop", "dequeue"),
     ("del", "delete"),
     ("remove", "delete"),
     // Maelstrom's broadcast workload behaves like a set.
@@ -231,6 +234,8 @@ fn models_for(history: &History, profile: &HistoryProfile<'_>) -> Vec<&'static s
         &["adya-g2"]
     } else if profile.uses_only(&["acquire", "release"]) && has_reentrant_acquire(history) {
         &["reentrant-mutex", "mutex"]
+    } else if has_op("push") {
+        &["stack", "fifo-queue"]
     } else if profile.has_map_read {
         &["bank", "swap", "monotonic-cycle"]
     } else if has_op("get") && has_op("append") {
@@ -284,6 +289,11 @@ pub fn infer_model(history: &History) -> Option<&'static str> {
     // A read may list the written values in any order, so such a list does not imply these models.
     let is_inferable = |model: &&str| !matches!(*model, "causal-reverse" | "comments");
     let best_match = models_for(history, &profile).first().copied().filter(is_inferable);
+    // The names `push` and `pop` also fit a queue.
+    let verdict_of = |model| super::judge(model, None, history, Options::default()).map(|result| result.verdict);
+    let is_queue =
+        || verdict_of("stack").is_ok_and(|stack| stack.is_invalid()) && verdict_of("fifo-queue") == Ok(Verdict::VALID);
+    let best_match = best_match.filter(|model| *model != "stack" || !is_queue());
     // A lock that is acquired twice is either reentrant or broken. Generated numbers may need to increase or only to be
     // unique.
     best_match.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))

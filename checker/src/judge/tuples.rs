@@ -91,6 +91,7 @@ fn split_invocation<'h>(operation: &Operation<'h>) -> Option<(&'h Value, Value)>
     match operation.argument() {
         argument if !is_read(operation.f()) || !operation.key().is_nil() => split_value(operation.f(), argument),
         Value::Nil => Some((as_tuple(operation.response()?)?.0, Value::Nil)),
+        Value::List(items) if let [key] = &items[..] => Some((key, Value::Nil)),
         argument @ Value::List(_) => split_value(operation.f(), argument),
         key => Some((key, Value::Nil)),
     }

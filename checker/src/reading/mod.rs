@@ -30,7 +30,9 @@ mod survey;
 mod table;
 pub(crate) mod ties;
 mod timestamps;
-mod unknown_fields;
+mod unknown_data;
+mod unknown_outcomes;
+mod urls;
 mod words;
 
 use self::question::{Inference, Question};
@@ -87,6 +89,7 @@ impl Source {
     /// Prepares `records` for any reading that includes `stated`.
     pub fn new(mut records: Records, stated: Reading) -> Source {
         nesting::flatten(&mut records, &stated);
+        urls::split(&mut records, &stated);
         Source { records, stated }
     }
 
@@ -106,7 +109,11 @@ fn import(records: &Records, stated: Reading) -> Result<Imported, FormatError> {
     let table = Table::new(records, &mut inference)?;
     damage::check(&table, &mut inference)?;
     let outcomes = outcomes::Outcomes::infer(&table, &mut inference)?;
-    unknown_fields::ask_about_data(&table, &mut inference)?;
+
+    // A question about the data comes first, because an outcome can explain away a violation for the wrong reason.
+    let outcome_questions = std::mem::take(&mut inference.questions);
+    unknown_data::ask(&table, &mut inference)?;
+    inference.questions.extend(outcome_questions);
 
     let mut imported = if steps::has_steps(&table)? {
         import(&steps::merge(&table, &outcomes, &mut inference)?, Reading::default())?

@@ -2,15 +2,16 @@
 
 use std::borrow::Cow;
 
-use super::question::Inference;
+use super::Reading;
+use super::question::{Doubt, Inference, Scope};
 use super::responses::Responses;
-use super::survey::find_words;
+use super::survey::{Word, find_words, merge_messages};
 use super::table::{Layout, Table};
-use super::unknown_fields;
+use super::unknown_outcomes;
 use super::words::{Style, Words};
 use crate::records::{CodeMap, Field, FormatError};
 use crate::vocabulary::operations::Class;
-use crate::vocabulary::outcomes::{Meaning, parse_change};
+use crate::vocabulary::outcomes::{Meaning, is_timeout, parse_change};
 use crate::vocabulary::roles::Role;
 use crate::{Kind, Value};
 
@@ -27,6 +28,8 @@ pub(super) struct Outcomes<'t, 'r> {
 struct WordSource<'r> {
     field: &'r Field,
     style: Style,
+    /// Whether [`Meaning::Empty`] also applies to deletes, because some delete found its key.
+    covers_deletes: bool,
     /// The meaning of each word that is not a success.
     meanings: CodeMap<Meaning>,
 }
@@ -54,11 +57,12 @@ impl<'t, 'r> Outcomes<'t, 'r> {
             outcomes.add_source(field, Style::Error, inference);
         }
         for field in &table.fields.unknown {
-            if let Some(style) = unknown_fields::examine_as_outcome(field, table, &outcomes.responses, inference) {
+            if let Some(style) = unknown_outcomes::examine(field, table, &outcomes.responses, inference) {
                 outcomes.add_source(field, style, inference);
             }
         }
 
+        outcomes.ask_about_timeouts(inference);
         outcomes.is_zero_ambiguous = outcomes.is_zero_ambiguous();
         outcomes.check_reads_have_values()?;
         Ok(outcomes)
@@ -66,14 +70,38 @@ impl<'t, 'r> Outcomes<'t, 'r> {
 
     fn add_source(&mut self, field: &'r Field, style: Style, inference: &mut Inference) {
         // Next to words, an update without a response has the word nil.
-        let is_silent_write = |row| self.table.class(row) == Class::Write && field.is_nil(row);
+        let has_error = |row| self.table.fields.filled(Role::Error, row).is_some();
+        let is_silent_write = |row| self.table.class(row) == Class::Write && field.is_nil(row) && !has_error(row);
         let has_word = |row: &usize| self.responses.is_word(field, *row) || is_silent_write(*row);
         let rows = self.table.completions().filter(|row| style != Style::Response || has_word(row));
         let words = find_words(field, rows, self.table, &self.responses, usize::MAX).unwrap_or_default();
 
         let meanings = Words { field: &field.name, style, all: &words }.explain(inference);
         if !meanings.is_empty() {
-            self.sources.push(WordSource { field, style, meanings: meanings.into_iter().collect() });
+            let is_found = |row| !field.is_nil(row) && !meanings.contains_key(&field.code(row));
+            let covers_deletes = meanings.values().any(|meaning| *meaning == Meaning::Empty)
+                && self.table.completions().any(|row| self.table.class(row) == Class::Delete && is_found(row));
+            self.sources.push(WordSource { field, style, covers_deletes, meanings: meanings.into_iter().collect() });
+        }
+    }
+
+    /// Asks whether an update that is marked as failed may have taken effect, if its error is a timeout.
+    fn ask_about_timeouts(&self, inference: &mut Inference) {
+        for source in self.sources.iter().filter(|source| source.style == Style::Error) {
+            let field = source.field;
+            let has_failed = |row: &usize| self.table.class(*row) != Class::Read && self.meaning(*row) == Meaning::Fail;
+            let rows = self.table.completions().filter(|row| !field.is_nil(*row)).filter(has_failed);
+            let words = find_words(field, rows, self.table, &self.responses, usize::MAX).unwrap_or_default();
+
+            let is_open = |word: &&Word| inference.stated.meaning(&field.name, &word.text()).is_none();
+            let timeouts = merge_messages(words);
+            let timeouts: Vec<String> =
+                timeouts.iter().filter(|word| is_timeout(&word.value)).filter(is_open).map(Word::text).collect();
+            if !timeouts.is_empty() {
+                let answer = |meaning| Reading::of_words(&field.name, &timeouts, meaning);
+                let doubt = Doubt::Words { field: field.name.clone(), words: timeouts.clone() };
+                inference.ask(doubt, Scope::Violations, answer(Meaning::Fail), vec![answer(Meaning::Info)]);
+            }
         }
     }
 
@@ -83,7 +111,11 @@ impl<'t, 'r> Outcomes<'t, 'r> {
         let meanings = self.sources.iter().filter_map(|source| {
             let meaning = *source.meanings.get(source.field.code(row))?;
             let is_word = source.style != Style::Response || self.responses.is_word(source.field, row);
-            let applies = meaning != Meaning::Rejected || self.table.class(row) == Class::ConditionalWrite;
+            let applies = match (meaning, self.table.class(row)) {
+                (Meaning::Rejected, class) => class == Class::ConditionalWrite,
+                (Meaning::Empty, class) => class == Class::Read || class == Class::Delete && source.covers_deletes,
+                _ => true,
+            };
             (is_word && applies).then_some(meaning)
         });
         meanings.max().unwrap_or(Meaning::Ok)
@@ -96,8 +128,8 @@ impl<'t, 'r> Outcomes<'t, 'r> {
         match (self.meaning(row), class) {
             (Meaning::Invoke | Meaning::Ok, Class::Read) => Completion::ok(self.responses.of_read(row)),
             (Meaning::Invoke | Meaning::Ok, _) => self.successful_update(row, class),
-            (Meaning::Absent, Class::Read) => Completion::ok(Cow::Owned(Value::Nil)),
-            (Meaning::Absent, Class::Delete) => Completion::refused(Value::Nil),
+            (Meaning::Empty | Meaning::Absent, Class::Read) => Completion::ok(Cow::Owned(Value::Nil)),
+            (Meaning::Empty, _) | (Meaning::Absent, Class::Delete) => Completion::refused(Value::Nil),
             (Meaning::Rejected, _) => Completion::rejection(),
             (Meaning::Absent | Meaning::Fail, _) => self.without_response(row, Kind::Fail),
             (Meaning::Error | Meaning::Info, _) => self.without_response(row, Kind::Info),

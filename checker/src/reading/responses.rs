@@ -75,7 +75,9 @@ impl<'t, 'r> Responses<'t, 'r> {
         let is_in_response = |field: &&Field| {
             let parent = field.name.rsplit_once('.').and_then(|(parent, _)| implied_role(parent));
             let is_open = !inference.stated.fields.contains_key(&Role::Result);
-            is_open && matches!(parent, Some((Role::Value | Role::Result, _)))
+            let is_only_read =
+                || self.table.completions().all(|row| self.table.class(row) == Class::Read || field.is_nil(row));
+            is_open && (matches!(parent, Some((Role::Value | Role::Result, _))) || is_only_read())
         };
 
         let named = fields.all(Role::Result).iter().chain(fields.all(Role::Value)).copied();
@@ -141,9 +143,12 @@ impl<'t, 'r> Responses<'t, 'r> {
         cell
     }
 
-    /// Returns whether `row` is a read that returned something, and therefore succeeded.
+    /// Returns whether `row` is a read that returned something, and therefore succeeded. A step of a transaction can
+    /// still be rolled back.
     pub(super) fn returns_data(&self, row: usize) -> bool {
-        self.table.class(row) == Class::Read && self.is_data(row, &self.of_read(row))
+        self.table.class(row) == Class::Read
+            && !self.table.fields.has(Role::Txn)
+            && self.is_data(row, &self.of_read(row))
     }
 
     /// Returns whether the value of a read's record is its argument and not its result.

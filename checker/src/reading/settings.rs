@@ -10,7 +10,7 @@ use crate::excerpt::{quote_name, truncate_for_display};
 use crate::vocabulary::outcomes::Meaning;
 use crate::vocabulary::roles::{Role, Unit};
 
-/// The wildcard for every word of a field that has no other meaning.
+/// The wildcard for every word of a field that has no other meaning. After other text, it matches any ending.
 pub(crate) const ANY_WORD: &str = "*";
 
 /// The name of the field for a role that no field has.
@@ -162,7 +162,11 @@ impl Reading {
 
     /// Returns the meaning that is set for a word of a field.
     pub(crate) fn meaning(&self, field: &str, word: &str) -> Option<Meaning> {
-        self.words.get(&(field.to_owned(), word.to_owned())).copied()
+        let matches = |pattern: &str| match pattern.strip_suffix(ANY_WORD) {
+            Some(prefix) if !prefix.is_empty() => word.starts_with(prefix),
+            _ => pattern == word,
+        };
+        self.words.iter().find(|((name, pattern), _)| name == field && matches(pattern)).map(|(_, meaning)| *meaning)
     }
 
     /// Returns the text form of each part that is set.

@@ -25,7 +25,7 @@ enum Step {
 
 fn step_of(table: &Table<'_>, row: usize) -> Option<Step> {
     Some(match (&*operations::normalize(&table.name(row).text), table.class(row)) {
-        ("r" | "read" | "get" | "select" | "fetch", _) => Step::Read,
+        ("r" | "read" | "get", _) => Step::Read,
         ("insert", _) | (_, Class::Write) => Step::Write("w"),
         ("append", _) => Step::Write("append"),
         ("begin" | "start" | "commit", _) => Step::Marker(Meaning::Ok),
@@ -117,7 +117,7 @@ impl Transaction {
         match step_of(table, row).expect("every record is a step") {
             Step::Read => {
                 self.steps.push(Value::list(["r".into(), key, outcomes.completion(row).value.into_owned()]));
-                meaning = if meaning == Meaning::Absent { Meaning::Ok } else { meaning };
+                meaning = if matches!(meaning, Meaning::Empty | Meaning::Absent) { Meaning::Ok } else { meaning };
             }
             Step::Write(name) => self.steps.push(Value::list([name.into(), key, table.argument(row).into_owned()])),
             Step::Marker(implied) => meaning = meaning.max(implied),
@@ -128,7 +128,7 @@ impl Transaction {
     fn into_cells(self, table: &Table<'_>, has_times: bool) -> Vec<(&'static str, Value)> {
         let Interval { row, start, end } = self.interval;
         let kind = match self.meaning {
-            Meaning::Invoke | Meaning::Ok => Kind::Ok,
+            Meaning::Invoke | Meaning::Ok | Meaning::Empty => Kind::Ok,
             Meaning::Absent | Meaning::Rejected | Meaning::Fail => Kind::Fail,
             Meaning::Error | Meaning::Info => Kind::Info,
         };

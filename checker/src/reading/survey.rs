@@ -4,6 +4,7 @@ use super::responses::Responses;
 use super::settings::{ANY_WORD, word_of};
 use super::table::Table;
 use crate::Value;
+use crate::hash::HashSet;
 use crate::records::{Code, CodeMap, Field};
 use crate::vocabulary::operations::Class;
 
@@ -52,6 +53,42 @@ pub(super) fn find_words(
     let mut words: Vec<Word> = words.into_values().collect();
     words.sort_unstable_by_key(|word| word.code);
     Some(words)
+}
+
+/// Returns the text before the first number of a message such as `done in 3ms`.
+fn message_prefix(cell: &Value) -> Option<&str> {
+    let text = cell.as_text()?;
+    Some(&text[..text.find(|digit: char| digit.is_ascii_digit())?]).filter(|prefix| prefix.contains(' '))
+}
+
+/// Returns whether `field` has messages with numbers, and at most `max_words` words apart from those numbers.
+pub(super) fn has_few_messages(field: &Field, max_words: usize) -> bool {
+    let mut words = HashSet::default();
+    let mut cells = field.stored_values().map(|(_, cell)| cell);
+    cells.clone().all(|cell| {
+        words.insert(message_prefix(cell).or(cell.as_text()));
+        words.len() <= max_words
+    }) && cells.any(|cell| message_prefix(cell).is_some())
+}
+
+/// Combines the messages that differ only from their first number on. A combined word ends with [`ANY_WORD`].
+pub(super) fn merge_messages(words: Vec<Word>) -> Vec<Word> {
+    let mut merged: Vec<Word> = Vec::new();
+    for mut word in words {
+        if let Some(prefix) = message_prefix(&word.value) {
+            word.value = Value::text(format!("{prefix}{ANY_WORD}"));
+        }
+        match merged.iter_mut().find(|other| other.value == word.value) {
+            Some(other) => {
+                other.reads += word.reads;
+                other.updates += word.updates;
+                other.conditional_writes += word.conditional_writes;
+                other.has_data |= word.has_data;
+            }
+            None => merged.push(word),
+        }
+    }
+    merged
 }
 
 impl Word {

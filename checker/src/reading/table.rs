@@ -306,8 +306,10 @@ fn classify_rows(records: &Records, fields: &Fields<'_>, stated: &Reading) -> Re
 fn read_name(field: &Field, row: usize, stated: &Reading) -> Result<Name, String> {
     let value = field.value(row);
     let word = word_of(&value);
-    let mut keys = [&*field.name, Role::F.name()].into_iter().map(|name| (name.to_owned(), word.to_string()));
-    let stated_name = keys.find_map(|key| stated.operations.get(&key));
+    let is_stated = |(name, stated_word): &(String, String)| {
+        [&*field.name, Role::F.name()].contains(&&**name) && stated_word.eq_ignore_ascii_case(&word)
+    };
+    let stated_name = stated.operations.iter().find(|(key, _)| is_stated(key)).map(|(_, name)| name);
     let Some(name) = stated_name.map(String::as_str).or(value.as_text()) else {
         let (name, word) = (quote_name(&field.name), describe_value(&value));
         return Err(format!("{name} must name an operation, found {word}; name it as in --field f:{word}=read"));

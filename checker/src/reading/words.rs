@@ -78,7 +78,13 @@ impl Words<'_> {
         if let Some([if_true, if_false]) = flag_meanings(last_part(self.field)).filter(|_| self.style != Style::Unknown)
         {
             if let Some(flag) = parse_bool(&word.value) {
-                return Some(if flag { if_true } else { if_false });
+                let meaning = if flag { if_true } else { if_false };
+                // A struct has its flag in every response, even if only conditional writes set it.
+                let mut other_words = self.all.iter().filter(|other| other.code != word.code);
+                let is_unset = meaning > Meaning::Empty
+                    && word.has_data
+                    && other_words.all(|other| other.reads + other.updates == other.conditional_writes);
+                return Some(if is_unset { Meaning::Rejected } else { meaning });
             }
             // A field such as `timeout` may also be a parameter of the request.
             if self.style == Style::Outcome && known.is_none() && word.value.as_text().is_none() {

@@ -27,7 +27,7 @@ pub(super) fn parse_cell<'t>(text: &'t str, context: &mut ReadContext) -> Result
 
 fn parse_word(text: &str) -> Token<'_> {
     let is = |word: &str| text.eq_ignore_ascii_case(word);
-    if ["", "null", "nil", "none", "<nil>"].into_iter().any(is) {
+    if ["", "null", "nil", "none", "<nil>", "\\N"].into_iter().any(is) {
         Token::Value(Value::Nil)
     } else if is("true") || is("false") {
         Token::Value(Value::Bool(is("true")))

@@ -74,7 +74,9 @@ fn detect_json_object_format(text: &str) -> Format {
         return Format::Jsonl;
     }
 
-    let is_operation = members.iter().any(|(name, _)| matches!(*name, "type" | "f" | "process"));
+    let is_stream =
+        text.split_once('\n').is_some_and(|(line, rest)| line.trim_end().ends_with('}') && rest.starts_with('{'));
+    let is_operation = is_stream || members.iter().any(|(name, _)| matches!(*name, "type" | "f" | "process"));
     let holds_history = |(name, first_value_byte): &(&str, u8)| {
         *first_value_byte == b'['
             && HISTORY_FIELD_NAMES.iter().any(|history_field| name.eq_ignore_ascii_case(history_field))

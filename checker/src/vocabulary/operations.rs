@@ -22,7 +22,7 @@ pub(crate) enum Class {
 }
 
 const CLASSES: [(Class, &str); 7] = [
-    (Class::Read, "read r get load select fetch dequeue pop poll take drain generate new-id"),
+    (Class::Read, "read r get load dequeue pop poll take drain generate new-id"),
     (Class::Write, "write w put set store update"),
     (Class::ConditionalWrite, "cas claim create"),
     (Class::Delete, "delete del remove"),
@@ -52,10 +52,15 @@ pub(crate) fn is_known(name: &str) -> bool {
     CLASSES.iter().any(|(_, names)| is_listed(&name, names))
 }
 
-/// Returns `name` in lowercase, without padding or the colon of a keyword. All names of compare-and-set become `cas`.
-/// Other aliases are kept, because their meaning depends on the model.
+/// Returns `name` in lowercase, without padding or the colon of a keyword. A spelling that has one meaning in
+/// every model becomes the usual name. Other aliases are kept.
 pub(crate) fn normalize(name: &str) -> String {
     let name = name.trim().trim_start_matches(':').to_ascii_lowercase();
-    let is_cas = matches!(name.replace(['-', '_'], "").as_str(), "compareandset" | "compareandswap");
-    if is_cas { "cas".to_owned() } else { name }
+    match name.replace(['-', '_'], "").as_str() {
+        "compareandset" | "compareandswap" => "cas".to_owned(),
+        "select" | "fetch" => "read".to_owned(),
+        "incr" | "incrby" => "inc".to_owned(),
+        "decr" | "decrby" => "dec".to_owned(),
+        _ => name,
+    }
 }

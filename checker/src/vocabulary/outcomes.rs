@@ -1,6 +1,6 @@
 //! The words, booleans and HTTP status codes with which files report the outcome of an operation.
 
-use super::{is_listed, split_words};
+use super::{is_listed, operations, split_words};
 use crate::{Kind, Value};
 
 /// The meaning of a word for the operation in whose record it appears.
@@ -13,6 +13,8 @@ pub(crate) enum Meaning {
     Invoke,
     /// The word gives no reason to doubt that the operation succeeded.
     Ok,
+    /// A read or a delete found nothing, unless it had an error. A flag such as `found` is also false for writes.
+    Empty,
     /// The operation returned an error, which does not say whether it took effect.
     Error,
     /// The key did not exist.
@@ -25,9 +27,10 @@ pub(crate) enum Meaning {
     Info,
 }
 
-const MEANING_NAMES: [(Meaning, &str); 7] = [
+const MEANING_NAMES: [(Meaning, &str); 8] = [
     (Meaning::Invoke, "invoke"),
     (Meaning::Ok, "ok"),
+    (Meaning::Empty, "empty"),
     (Meaning::Error, "error"),
     (Meaning::Absent, "absent"),
     (Meaning::Rejected, "rejected"),
@@ -37,15 +40,18 @@ const MEANING_NAMES: [(Meaning, &str); 7] = [
 
 /// Whole responses, in lowercase and without punctuation.
 const RESPONSES: [(Meaning, &str); 5] = [
-    (Meaning::Invoke, "invoke invocation invoked call request start begin"),
-    (Meaning::Ok, "return returned response complete completed done end finish noerror"),
+    (Meaning::Invoke, "invoke invocation invoked call request send start begin"),
+    (Meaning::Ok, "return returned response recv receive complete completed done end finish noerror"),
     (Meaning::Absent, "absent miss missing notfound keynotfound nosuchkey errnokey keydoesnotexist"),
-    (Meaning::Fail, "fail rejected refused aborted"),
+    (Meaning::Fail, "fail rejected refused abort aborted rollback rolledback"),
     (Meaning::Info, "info unknown timeout timedout indeterminate"),
 ];
 
 /// A message with one of these words is an error.
-const ERROR_WORDS: &str = "err error exception timeout timed deadline unavailable unreachable reset eof";
+const ERROR_WORDS: &str = "err error exception unavailable unreachable reset eof";
+
+/// A message with one of these words is an error after which the request may still be in progress.
+const TIMEOUT_WORDS: &str = "timeout timed deadline";
 
 /// A message with one of these words is a failure, but the operation may or may not have had an effect.
 const FAILURE_WORDS: &str = "fail failed failure";
@@ -53,9 +59,9 @@ const FAILURE_WORDS: &str = "fail failed failure";
 /// A message with one of these words is not a success. It may also say that a key is missing.
 const NEGATIONS: &str = "no not cannot";
 
-/// Any other message with one of these words is an acknowledgment.
+/// A message with one of these words is an acknowledgment, if it otherwise only has numbers and names of operations.
 const SUCCESS_WORDS: &str =
-    "ok success succeeded ack acked acknowledged committed stored created deleted insert update";
+    "ok success succeeded ack acked acknowledged commit committed stored created deleted insert update";
 
 /// The HTTP status codes that servers commonly send. In a response, any other number is data.
 const HTTP_STATUS_CODES: [i64; 29] = [
@@ -92,10 +98,13 @@ impl Meaning {
         let response = words.concat();
         if let Some((meaning, _)) = RESPONSES.iter().find(|(_, responses)| is_listed(&response, responses)) {
             Some(*meaning)
-        } else if has_any(&words, ERROR_WORDS) {
+        } else if has_any(&words, ERROR_WORDS) || has_any(&words, TIMEOUT_WORDS) {
             Some(Meaning::Error)
         } else {
-            (has_any(&words, SUCCESS_WORDS) && !is_failure(&text.into())).then_some(Meaning::Ok)
+            let is_neutral = |word: &String| {
+                is_listed(word, SUCCESS_WORDS) || word.parse::<u64>().is_ok() || operations::is_known(word)
+            };
+            (has_any(&words, SUCCESS_WORDS) && words.iter().all(is_neutral)).then_some(Meaning::Ok)
         }
     }
 
@@ -125,6 +134,11 @@ pub(crate) fn is_failure(word: &Value) -> bool {
 /// Returns whether `word` is a message such as `request failed`.
 pub(crate) fn says_failed(word: &Value) -> bool {
     word.as_text().is_some_and(|text| has_any(&split_words(text), FAILURE_WORDS))
+}
+
+/// Returns whether `word` is a message such as `timed out`.
+pub(crate) fn is_timeout(word: &Value) -> bool {
+    word.as_text().is_some_and(|text| has_any(&split_words(text), TIMEOUT_WORDS))
 }
 
 /// Returns the HTTP status code in a response such as `503` or `503 Service Unavailable`.
@@ -195,6 +209,8 @@ mod tests {
             ("leader not found", None),
             ("NOT_STORED", None),
             ("Failed", None),
+            ("update_conflict", None),
+            ("ack lost", None),
         ] {
             assert_eq!(Meaning::of_word(&word.into()), meaning, "{word}");
         }

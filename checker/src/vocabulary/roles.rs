@@ -53,7 +53,7 @@ const NAMES: [(Role, &str); 18] = [
     (Role::Duration, "duration dur latency elapsed took responsetime rtt"),
     (Role::Client, "client process proc worker thread session actor goroutine vu connection caller"),
     (Role::Id, "id opid operationid requestid reqid callid"),
-    (Role::Node, "node server host replica endpoint"),
+    (Role::Node, "node server host replica"),
     (Role::Txn, "txn tx transaction"),
     (Role::Type, "type event kind phase eventtype"),
     (Role::F, "f op operation function action method command cmd optype verb operationname"),
@@ -76,7 +76,7 @@ const FLAGS: [(&str, Meaning, Meaning); 7] = [
     ("committed applied", Meaning::Ok, Meaning::Fail),
     ("aborted rolledback refused rejected", Meaning::Fail, Meaning::Ok),
     ("timedout timeout", Meaning::Info, Meaning::Ok),
-    ("found", Meaning::Ok, Meaning::Absent),
+    ("found exists", Meaning::Ok, Meaning::Empty),
     ("swapped", Meaning::Ok, Meaning::Rejected),
 ];
 

@@ -16,6 +16,7 @@ mod syntax;
 mod tables;
 mod timeouts;
 mod tuples;
+mod unknown_fields;
 mod unreadable;
 
 use netsplit_checker::Verdict;

@@ -280,8 +280,8 @@ fn no_model_error(path: &Path, history: &History) -> CliError {
         if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
     let message = match inference::unrecognized_operation(history) {
         Some(name) if candidates.is_empty() => format!(
-            "cannot infer the model, because no model has the operation `{name:.80}`; explain it as in \
-             --field 'f:{name:.80}=read', or choose a model with --model",
+            "cannot infer the model, because no model has the operation `{name:.80}`; name it with \
+             --field 'f:{name:.80}=NAME', where NAME is an operation such as read, write or inc, or choose a model with --model",
             name = name.escape_debug().to_string()
         ),
         _ => "cannot infer the model from the operations; choose one with --model".to_owned(),

@@ -1,0 +1,90 @@
+//! Tests fields and words whose meaning only their cells show.
+
+use super::{assert_check_output, assert_question, check_with_fields};
+
+/// Builds a table of sequential operations by one client, from rows that are separated by semicolons.
+fn table(columns: &str, rows: &str) -> String {
+    let rows = rows.split("; ").zip(1..).map(|(row, time)| format!("{time}0,{time}5,0,{row}\n"));
+    format!("start,end,client,{columns}\n{}", rows.collect::<String>())
+}
+
+#[test]
+fn any_field_that_repeats_may_be_the_key() {
+    for (column, [a, b]) in [("id", ["a", "b"]), ("index", ["0", "1"]), ("endpoint", ["/a", "/b"]), ("slot", ["", "1"])]
+    {
+        let rows = format!("write,{a},1; write,{b},2; read,{a},1; read,{b},2");
+        assert_question("register", &table(&format!("f,{column},value"), &rows), &format!("key={column}"));
+    }
+    let rows = "write,a,a,a,1; write,b,a,a,2; write,a,b,a,3; write,a,a,b,4; read,a,a,a,1";
+    assert_question("register", &table("f,tenant,shelf,sku,value", rows), "key=tenant,shelf,sku");
+}
+
+#[test]
+fn the_host_of_a_url_may_be_a_replica() {
+    let history = |rows| table("f,url,value", rows);
+    assert_check_output("register", &history("put,http://n1/a,1; put,http://n1/b,2; get,http://n2/a,1"), "valid", "");
+    assert_question("register", &history("put,http://n1/a,1; put,http://n2/a,2; get,http://n1/a,1"), "url.origin");
+}
+
+#[test]
+fn a_field_may_identify_transactions() {
+    let history = table("xid,f,key,value", "1,write,x,1; 2,read,x,1; 2,write,x,2; 3,read,x,2; 3,write,x,3");
+    assert_check_output("register", &history, "unknown", "--field txn=xid");
+    assert!(check_with_fields("register", &["txn=none"], &history).starts_with("valid"));
+    assert!(check_with_fields("rw-register", &["txn=xid"], &history).starts_with("valid"));
+}
+
+#[test]
+fn a_field_may_hold_the_amounts_or_the_results() {
+    assert_question("counter", &table("f,delta,value", "inc,2,2; inc,3,5; read,,5"), "value=delta");
+    for (result, verdict) in [(2, "valid"), (1, "invalid: stale-read")] {
+        let history = table("f,value,actual", &format!("write,1,; read,,1; write,2,; read,,{result}"));
+        assert_check_output("register", &history, verdict, "result=actual");
+    }
+}
+
+#[test]
+fn a_read_in_a_transaction_does_not_show_that_the_transaction_committed() {
+    let history = |word, result| {
+        let rows = format!("1,write,x,1,committed; 2,read,x,1,{word}; 2,write,x,2,{word}; 3,read,x,{result},committed");
+        table("txn,f,key,value,outcome", &rows)
+    };
+    assert_check_output("rw-register", &history("bounced", 1), "valid", "");
+    assert_question("rw-register", &history("bounced", 2), "outcome:bounced=fail");
+    assert_check_output("rw-register", &history("rolled_back", 2), "invalid", "");
+}
+
+#[test]
+fn a_flag_that_an_operation_never_sets_says_nothing_about_it() {
+    for (columns, rows, verdict) in [
+        ("f,value,found", "put,1,false; get,1,true; delete,,false; get,,false", "valid"),
+        ("f,value,found", "put,1,false; get,,false", "invalid"),
+        ("f,value,found", "put,1,false; delete,,true; put,2,false; delete,,false", "invalid"),
+        ("f,value,found,error", "put,1,false,; get,,false,unavailable; get,1,true,", "valid"),
+        ("f,old,value,applied", "write,,1,false; cas,1,2,true; cas,1,3,false; read,,2,false", "valid"),
+    ] {
+        assert_check_output("register", &table(columns, rows), verdict, "");
+    }
+}
+
+#[test]
+fn a_phrase_with_a_word_of_success_is_no_acknowledgment() {
+    for word in ["update_conflict", "ack_lost", "maybe committed"] {
+        let history = |result| table("f,value,status", &format!("write,1,ok; write,2,{word}; read,{result},ok"));
+        assert_check_output("register", &history(1), "valid", "");
+        assert_question("register", &history(2), word);
+    }
+}
+
+#[test]
+fn messages_that_differ_in_their_numbers_are_one_word() {
+    let rows = "write,1,done in 3ms; read,1,done in 4ms; write,2,gave up after 900ms; read,1,done in 5ms";
+    assert_question("register", &table("f,value,message", rows), "message:gave up after *=info");
+}
+
+#[test]
+fn a_failure_whose_error_is_a_timeout_may_have_taken_effect() {
+    let history = |error| table("f,value,status,error", &format!("write,1,FAIL,{error}; read,1,OK,"));
+    assert_question("register", &history("timed out"), "error:timed out=info");
+    assert_check_output("register", &history("read-only replica"), "invalid", "");
+}
