@@ -124,7 +124,7 @@ impl Readings {
         // The options in a question are relative to the first reading.
         let mut shown = clearer.filter(|_| search.overturned.iter().all(Option::is_none)).unwrap_or(first.decision);
         for (verdict, doubt) in shown.result.verdicts_mut().into_iter().zip(search.overturned) {
-            if let Some(reason) = doubt {
+            if let Some(Overturn { reason, .. }) = doubt {
                 *verdict = Verdict::undecided(reason);
             }
         }
@@ -196,11 +196,19 @@ impl Standing {
     }
 }
 
+/// A reading under which a verdict does not hold.
+#[derive(Clone)]
+struct Overturn {
+    reason: String,
+    /// Whether that reading has the opposite verdict, so that its options are worth the most to the user.
+    is_opposite: bool,
+}
+
 /// A breadth-first search for readings that overturn the verdicts of the first reading.
 struct Search {
     standings: Vec<Standing>,
     /// For each verdict, the reason why it became inconclusive.
-    overturned: Vec<Option<String>>,
+    overturned: Vec<Option<Overturn>>,
     queue: VecDeque<Alternative>,
     seen: BTreeSet<Reading>,
     tried_count: usize,
@@ -223,7 +231,8 @@ impl Search {
 
     /// Returns the next reading to try. Past the limit, every verdict becomes inconclusive.
     fn next(&mut self) -> Option<Alternative> {
-        let alternative = self.queue.pop_front().filter(|_| self.overturned.contains(&None))?;
+        let alternative =
+            self.queue.pop_front().filter(|_| (0..self.standings.len()).any(|position| self.is_open(position)))?;
         self.tried_count += 1;
         if self.tried_count <= MAX_READINGS {
             return Some(alternative);
@@ -233,15 +242,22 @@ impl Search {
             self.first_questions.iter().fold(Reading::default(), |all, question| all.merged(&question.current));
         let reason = format!("the file has too many readings to try; confirm or change {}", answers.to_options());
         for doubt in &mut self.overturned {
-            doubt.get_or_insert_with(|| reason.clone());
+            doubt.get_or_insert_with(|| Overturn { reason: reason.clone(), is_opposite: false });
         }
         None
     }
 
+    /// Returns whether another reading could still change the message about a verdict.
+    fn is_open(&self, position: usize) -> bool {
+        self.overturned[position].as_ref().is_none_or(|overturn| !overturn.is_opposite)
+    }
+
     fn record<T>(&mut self, alternative: &Alternative, trial: &Trial<T>) {
         for ((first, other), doubt) in self.standings.iter().zip(&trial.standings).zip(&mut self.overturned) {
-            if first != other && (*first == Standing::Invalid || !alternative.is_excuse) {
-                doubt.get_or_insert_with(|| alternative.describe(*first, *other));
+            let is_opposite = *other != Standing::Inconclusive;
+            let is_better = doubt.as_ref().is_none_or(|earlier| is_opposite && !earlier.is_opposite);
+            if is_better && first != other && (*first == Standing::Invalid || !alternative.is_excuse) {
+                *doubt = Some(Overturn { reason: alternative.describe(*first, *other), is_opposite });
             }
         }
         self.add_alternatives(alternative, trial);
@@ -249,7 +265,7 @@ impl Search {
 
     fn add_alternatives<T>(&mut self, parent: &Alternative, trial: &Trial<T>) {
         let has_violation = (0..self.standings.len())
-            .any(|position| self.standings[position] == Standing::Invalid && self.overturned[position].is_none());
+            .any(|position| self.standings[position] == Standing::Invalid && self.is_open(position));
         let questions = trial.questions.iter().filter(|question| has_violation || question.scope == Scope::AnyVerdict);
         for question in questions.filter(|_| has_violation || !parent.is_excuse) {
             for answer in &question.others {

@@ -3,6 +3,7 @@
 //! Such an operation may have done anything to its key, so only a violation on another key is certain. An operation
 //! without a key may have affected every key.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Judgement;
@@ -40,10 +41,11 @@ impl Unreadable {
         // An element is only lost if the last read lacks it, so an earlier read that cannot be parsed changes nothing.
         let final_set_reads = if model == "set-full" { last_reads(&operations) } else { BTreeSet::new() };
 
-        let writes_collections = operations.iter().any(|operation| match (operation.f(), operation.argument()) {
+        let has_collection = |operation: &Operation<'_>| match (operation.f(), operation.argument()) {
             ("cas", argument) => is_collection(argument.last_or_self()),
             (_, argument) => is_collection(argument),
-        });
+        };
+        let writes_collections = LazyCell::new(|| operations.iter().any(has_collection));
 
         let mut unreadable: Option<Unreadable> = None;
         for operation in operations.iter().filter(|operation| may_matter(operation)) {
@@ -57,7 +59,7 @@ impl Unreadable {
                     Problem::Shape(result, "a list of elements")
                 }
                 _ => {
-                    let Some(problem) = shape_problem(model, operation, writes_collections) else { continue };
+                    let Some(problem) = shape_problem(model, operation, &|| *writes_collections) else { continue };
                     problem
                 }
             };
@@ -138,7 +140,11 @@ fn is_known_name(names: &[&str], f: &str) -> bool {
 }
 
 /// Returns a problem with a value that the checker of `model` would skip or misread.
-fn shape_problem<'h>(model: &str, operation: &Operation<'h>, writes_collections: bool) -> Option<Problem<'h>> {
+fn shape_problem<'h>(
+    model: &str,
+    operation: &Operation<'h>,
+    writes_collections: &dyn Fn() -> bool,
+) -> Option<Problem<'h>> {
     let argument = operation.argument();
     let result = operation.accepted_response();
     let expect = |value: &'h Value, is_valid: bool, shape| (!is_valid).then_some(Problem::Shape(value, shape));
@@ -166,7 +172,7 @@ fn shape_problem<'h>(model: &str, operation: &Operation<'h>, writes_collections:
         // A register returns what was written, so this is a response that wraps the value.
         (_, "read", Some(result)) if inference::is_register(model) && is_collection(result) => expect(
             result,
-            writes_collections,
+            writes_collections(),
             "a value like those that were written; name its field with --field result=NAME",
         ),
         (_, "cas", _) => expect(argument, argument.as_list().is_some_and(|pair| pair.len() == 2), "a pair [old new]"),

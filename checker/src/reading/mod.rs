@@ -38,9 +38,11 @@ mod words;
 use self::question::{Inference, Question};
 pub use self::settings::Reading;
 use self::table::Table;
+use self::unknown_outcomes::MIN_READS_OF_CODE;
 use crate::History;
 use crate::lint;
 use crate::records::{Format, FormatError, Records};
+use crate::vocabulary::operations::Class;
 
 /// The records of a file, and the part of their reading that the user has stated.
 #[derive(Debug)]
@@ -110,10 +112,12 @@ fn import(records: &Records, stated: Reading) -> Result<Imported, FormatError> {
     damage::check(&table, &mut inference)?;
     let outcomes = outcomes::Outcomes::infer(&table, &mut inference)?;
 
-    // A question about the data comes first, because an outcome can explain away a violation for the wrong reason.
-    let outcome_questions = std::mem::take(&mut inference.questions);
+    let outcome_question_count = inference.questions.len();
     unknown_data::ask(&table, &mut inference)?;
-    inference.questions.extend(outcome_questions);
+    // The first question that explains a violation is shown. A word that only a few reads share is more likely a key.
+    if table.completions().filter(|row| table.class(*row) == Class::Read).nth(MIN_READS_OF_CODE - 1).is_none() {
+        inference.questions.rotate_left(outcome_question_count);
+    }
 
     let mut imported = if steps::has_steps(&table)? {
         import(&steps::merge(&table, &outcomes, &mut inference)?, Reading::default())?

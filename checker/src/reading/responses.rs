@@ -85,10 +85,15 @@ impl<'t, 'r> Responses<'t, 'r> {
         let count_written = |field: &Field| {
             self.table.completions().filter(|row| self.table.is_written(*row, &field.value(*row))).count()
         };
+        let has_sets = |field: &Field| {
+            self.table.completions().any(|row| self.table.name(row).text == "add")
+                && field.stored_values().any(|(_, cell)| cell.as_list().is_some())
+        };
         let mut candidates: Vec<&Field> = named.filter(|field| reads.clone().any(|row| !field.is_nil(row))).collect();
         let has_data = |field: &&Field| reads.clone().any(|row| self.is_data(row, &field.value(row)));
         if !candidates.iter().any(has_data) {
-            let mut members: Vec<&Field> = members.filter(|field| count_written(field) > 0).collect();
+            let mut members: Vec<&Field> =
+                members.filter(|field| count_written(field) > 0 || has_sets(field)).collect();
             members.sort_by_cached_key(|field| Reverse(count_written(field)));
             candidates.splice(0..0, members);
         }
@@ -98,11 +103,11 @@ impl<'t, 'r> Responses<'t, 'r> {
 
         candidates.into_iter().min_by_key(|field| {
             let mut written: HashSet<Code> = HashSet::default();
-            let mut data: HashSet<Code> = HashSet::default();
+            let mut data: HashSet<Cow<'_, Value>> = HashSet::default();
             for row in reads.clone() {
                 let cell = field.value(row);
                 written.extend(self.table.is_written(row, &cell).then(|| field.code(row)));
-                data.extend((!data.contains(&field.code(row)) && self.is_data(row, &cell)).then(|| field.code(row)));
+                data.extend((!data.contains(&cell) && self.is_data(row, &cell)).then_some(cell));
             }
             let has_outcomes = reads.clone().any(|row| self.is_outcome_of_read(row, &field.value(row)));
             (Reverse(written.len()), Reverse(data.len()), has_outcomes)

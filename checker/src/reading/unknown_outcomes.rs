@@ -16,6 +16,9 @@ use crate::vocabulary::roles::{self, Role};
 /// A field with more words is not an outcome, unless it is empty for a success and so may hold error messages.
 const MAX_OUTCOME_WORDS: usize = 16;
 
+/// A number that this many successful reads share may be a code, and not a version or a size.
+pub(super) const MIN_READS_OF_CODE: usize = 3;
+
 /// Asks whether `field` is an outcome. Returns the style in which its words count, if any of them do.
 pub(super) fn examine(
     field: &Field,
@@ -114,8 +117,9 @@ fn find_failure_words(words: &[Word]) -> Vec<(Vec<&Word>, Scope)> {
             let is_code = matches!(success.value, Value::Int(0 | 1 | 200));
             // A remark or a parameter that only some updates have is no reason to doubt a pass.
             let is_remark = success.value.is_nil() && !is_flag && !others.iter().any(sounds_like_failure);
-            let scope = if is_remark { Scope::Violations } else { Scope::AnyVerdict };
-            if has_numbers && !is_code && !success.value.is_nil() { Vec::new() } else { vec![(others, scope)] }
+            let is_data = has_numbers && !is_code && !success.value.is_nil();
+            let scope = if is_remark || is_data { Scope::Violations } else { Scope::AnyVerdict };
+            if is_data && success.reads < MIN_READS_OF_CODE { Vec::new() } else { vec![(others, scope)] }
         }
         // Updates have words of their own. If they all have the same word, that word only says what they are.
         [_] if others.iter().filter(|word| word.updates > 0).count() <= MAX_OUTCOME_WORDS => {

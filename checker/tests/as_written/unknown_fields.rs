@@ -88,3 +88,23 @@ fn a_failure_whose_error_is_a_timeout_may_have_taken_effect() {
     assert_question("register", &history("timed out"), "error:timed out=info");
     assert_check_output("register", &history("read-only replica"), "invalid", "");
 }
+
+#[test]
+fn a_number_that_the_successful_reads_share_may_be_a_code() {
+    let rows = "write,1,00000; read,1,00000; read,1,00000; write,2,40001; read,1,00000";
+    assert_question("register", &table("f,value,sqlstate", rows), "sqlstate:40001=info");
+}
+
+#[test]
+fn a_question_prefers_the_options_that_give_the_opposite_verdict() {
+    let rows = "add,g,3,; add,g,4,; read,g,,[3 4]";
+    assert_check_output(
+        "set-lin",
+        &table("f,group,element,members", rows),
+        "unknown",
+        "valid with --field value=element",
+    );
+
+    let rows = "SET,[k 1],OK; SET,[l 2],OK; GET,[k],1; GET,[k],1; GET,[k],1; GET,[l],2";
+    assert_check_output("register", &table("cmd,args,reply", rows), "unknown", "valid with --field values=independent");
+}
