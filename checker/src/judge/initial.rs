@@ -155,7 +155,8 @@ pub(super) fn question(model: &str, history: &History, is_guessed: bool) -> Opti
 
     let is_scalar = matches!(first, Value::Bool(_) | Value::Int(_))
         || first.as_text().is_some_and(|text| text.escape_debug().eq(text.chars()));
-    let inits = (values.len() == 1 && is_scalar).then(|| first.to_string()).into_iter().chain([UNKNOWN.to_owned()]);
+    let inits = (values.len() == 1 && is_scalar).then(|| first.to_string()).into_iter();
+    let inits = inits.chain((!is_guessed || object != Object::Counter).then(|| UNKNOWN.to_owned()));
     Some(Question {
         doubt: Doubt::Initial(crate::excerpt::truncate_for_display(first)),
         current: Reading::of_init(Some(if object == Object::Counter { "0" } else { "nil" })),

@@ -203,7 +203,10 @@ impl<'a> Interpretation<'a> {
             Some(Object::Register) if tuples::writes_only_pairs(&self.history) => {
                 Some((Doubt::Tuples, Choice::TupleValues))
             }
-            Some(Object::Counter) if results::may_have_results_as_amounts(&self.history) => {
+            Some(Object::Counter)
+                if !self.reading.fields.contains_key(&Role::Result)
+                    && results::may_have_results_as_amounts(&self.history) =>
+            {
                 Some((Doubt::Amounts, Choice::ResultValues))
             }
             _ => None,

@@ -379,6 +379,4 @@ fn by_level_name(levels: &BTreeMap<Model, Verdict>) -> BTreeMap<&'static str, Ve
 }
 
 #[cfg(test)]
-mod damage_tests;
-#[cfg(test)]
 mod tests;

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::Reading;
+use super::clock::{Clock, Time};
 use super::settings::word_of;
+use crate::Value;
 use crate::excerpt::{list_names, quote_name};
-use crate::records::{Field, FormatError, Records};
+use crate::records::{Code, Field, FormatError, Records};
 use crate::vocabulary::operations;
 use crate::vocabulary::outcomes::{Meaning, parse_kind};
-use crate::vocabulary::roles::{self, Role};
+use crate::vocabulary::roles::{self, Role, Unit};
 
 /// The member that holds the variant of an enum. See [`nesting`](super::nesting).
 pub(super) const TAG: &str = "tag";
@@ -47,11 +49,40 @@ impl<'r> Fields<'r> {
             fields.assign_by_name(role);
         }
 
+        let is_steps = |field: &&Field| field.stored_values().next().is_some_and(|(_, cell)| is_list_of_steps(cell));
+        if is_open(&Role::Value)
+            && !fields.has(Role::F)
+            && !fields.has(Role::Value)
+            && let Some(field) = fields.unknown.iter().copied().find(is_steps)
+        {
+            fields.give(Role::Value, field);
+        }
+        if is_open(&Role::End) && is_open(&Role::Duration) && fields.has_ends_as_durations(records) {
+            fields.by_role.swap(Role::End as usize, Role::Duration as usize);
+        }
+
         // Next to an end, a time can only be the start.
         if is_open(&Role::Start) && fields.has(Role::End) && !fields.has(Role::Start) && !fields.has(Role::Type) {
             fields.by_role.swap(Role::Start as usize, Role::Time as usize);
         }
         fields
+    }
+
+    /// Returns whether a field such as `response_time` has the times at which the operations ended.
+    fn has_ends_as_durations(&self, records: &Records) -> bool {
+        let (Some(start), Some(duration), None) =
+            (self.get(Role::Start), self.get(Role::Duration), self.get(Role::End))
+        else {
+            return false;
+        };
+        let mut clocks = [start, duration].map(|field| Clock::new(field, Unit::Seconds));
+        let (mut last_start, mut first_end) = (i128::MIN, i128::MAX);
+        let all_follow = (0..records.len()).all(|row| {
+            let [Time::At(start), Time::At(end)] = clocks.each_mut().map(|clock| clock.read(row)) else { return true };
+            (last_start, first_end) = (last_start.max(start), first_end.min(end));
+            start <= end
+        });
+        all_follow && first_end < last_start && duration.name.to_lowercase().contains("response")
     }
 
     fn give(&mut self, role: Role, field: &'r Field) {
@@ -104,10 +135,15 @@ impl<'r> Fields<'r> {
     /// The type is the field that tells invocations from completions.
     fn assign_event_type(&mut self, stated: &Reading) {
         let has_start = !self.named(Role::Start).is_empty() || self.has(Role::Start);
+        let end = self.get(Role::End).or(self.named(Role::End).first().copied()).filter(|_| has_start);
         let marks_invocations = |field: &&Field| {
             let is_invocation = |word: &str| meaning_of(field, word, stated) == Some(Meaning::Invoke);
+            let lacks_end = |(code, cell): (Code, &Value)| {
+                is_invocation(&word_of(cell)) && end.is_none_or(|end| end.is_nil(field.first_row_of(code)))
+            };
             words(field).any(|word| is_invocation(&word))
-                && (!has_start || words(field).any(|word| !is_invocation(&word)))
+                && (!has_start
+                    || words(field).any(|word| !is_invocation(&word)) && field.stored_values().any(lacks_end))
         };
         let has_jepsen_types =
             |field: &&Field| field.name == "type" && words(field).all(|word| parse_kind(&word).is_some());
@@ -194,6 +230,10 @@ fn words(field: &Field) -> impl Iterator<Item = String> {
     const MAX_WORDS: usize = 64;
     let count = if field.stored_values().nth(MAX_WORDS).is_some() { 0 } else { MAX_WORDS };
     field.stored_values().take(count).map(|(_, value)| word_of(value).into_owned())
+}
+
+pub(super) fn is_list_of_steps(value: &Value) -> bool {
+    value.as_list().is_some_and(|steps| steps.iter().all(|step| step.as_list().is_some()))
 }
 
 /// Returns `status` for `result.status`.

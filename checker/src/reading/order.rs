@@ -12,6 +12,7 @@ use super::question::{Doubt, Inference, Scope};
 use super::settings::Choice;
 use super::table::{Layout, RowKind, Table};
 use super::ties::{self, NEVER, Span};
+use super::unknown_data;
 use crate::Kind;
 use crate::excerpt::quote_name;
 use crate::hash::{HashMap, HashSet};
@@ -54,7 +55,9 @@ pub(super) fn find<'t>(
     inference: &mut Inference,
 ) -> Result<Sequence<'t>, FormatError> {
     if table.layout == Layout::Intervals {
-        return by_time(table, outcomes, &intervals::find(table, inference)?);
+        let intervals = intervals::find(table, inference)?;
+        unknown_data::ask_about_clients(table, &intervals.all, inference);
+        return by_time(table, outcomes, &intervals);
     }
     let Some(mut timeline) = Timeline::of_events(table) else { return Ok(by_lines(table, None)) };
 

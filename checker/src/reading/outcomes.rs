@@ -11,7 +11,7 @@ use super::unknown_outcomes;
 use super::words::{Style, Words};
 use crate::records::{CodeMap, Field, FormatError};
 use crate::vocabulary::operations::Class;
-use crate::vocabulary::outcomes::{Meaning, is_timeout, parse_change};
+use crate::vocabulary::outcomes::{Meaning, is_timeout, parse_bool, parse_change};
 use crate::vocabulary::roles::Role;
 use crate::{Kind, Value};
 
@@ -30,6 +30,8 @@ struct WordSource<'r> {
     style: Style,
     /// Whether [`Meaning::Empty`] also applies to deletes, because some delete found its key.
     covers_deletes: bool,
+    /// Whether the words apply to reads. A flag such as `applied` may be false for every read.
+    covers_reads: bool,
     /// The meaning of each word that is not a success.
     meanings: CodeMap<Meaning>,
 }
@@ -81,16 +83,26 @@ impl<'t, 'r> Outcomes<'t, 'r> {
             let is_found = |row| !field.is_nil(row) && !meanings.contains_key(&field.code(row));
             let covers_deletes = meanings.values().any(|meaning| *meaning == Meaning::Empty)
                 && self.table.completions().any(|row| self.table.class(row) == Class::Delete && is_found(row));
-            self.sources.push(WordSource { field, style, covers_deletes, meanings: meanings.into_iter().collect() });
+            let of_reads: Vec<&Word> = words.iter().filter(|word| word.reads > 0).collect();
+            let covers_reads = !matches!(of_reads[..], [word] if word.has_data && parse_bool(&word.value).is_some());
+            self.sources.push(WordSource {
+                field,
+                style,
+                covers_deletes,
+                covers_reads,
+                meanings: meanings.into_iter().collect(),
+            });
         }
     }
 
     /// Asks whether an update that is marked as failed may have taken effect, if its error is a timeout.
     fn ask_about_timeouts(&self, inference: &mut Inference) {
-        for source in self.sources.iter().filter(|source| source.style == Style::Error) {
-            let field = source.field;
+        for field in self.sources.iter().filter(|source| source.style != Style::Response).map(|source| source.field) {
             let has_failed = |row: &usize| self.table.class(*row) != Class::Read && self.meaning(*row) == Meaning::Fail;
-            let rows = self.table.completions().filter(|row| !field.is_nil(*row)).filter(has_failed);
+            if !field.stored_values().any(|(_, cell)| is_timeout(cell)) {
+                continue;
+            }
+            let rows = self.table.completions().filter(has_failed);
             let words = find_words(field, rows, self.table, &self.responses, usize::MAX).unwrap_or_default();
 
             let is_open = |word: &&Word| inference.stated.meaning(&field.name, &word.text()).is_none();
@@ -113,7 +125,8 @@ impl<'t, 'r> Outcomes<'t, 'r> {
             let is_word = source.style != Style::Response || self.responses.is_word(source.field, row);
             let applies = match (meaning, self.table.class(row)) {
                 (Meaning::Rejected, class) => class == Class::ConditionalWrite,
-                (Meaning::Empty, class) => class == Class::Read || class == Class::Delete && source.covers_deletes,
+                (_, Class::Read) => source.covers_reads,
+                (Meaning::Empty, class) => class == Class::Delete && source.covers_deletes,
                 _ => true,
             };
             (is_word && applies).then_some(meaning)

@@ -27,8 +27,8 @@ pub(crate) enum Scope {
 pub(crate) enum Doubt {
     #[error("{} may or may not be the key", list_names(.0))]
     Key(Vec<String>),
-    #[error("{} may identify transactions", quote_name(.0))]
-    Transaction(String),
+    #[error("{} may have the role `{}`", quote_name(.0), .1)]
+    Role(String, &'static str),
     #[error("{} may hold values", quote_name(.0))]
     Values(String),
     #[error("{} may be an outcome", quote_name(.0))]

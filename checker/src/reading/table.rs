@@ -150,10 +150,13 @@ impl<'r> Table<'r> {
                 && let Some(invocation) = self.pairing.partner(row)
             {
                 self.name_numbers[row] = self.name_numbers[invocation];
-            } else if !is_list_of_steps(&self.cell(Role::Value, row)) {
+            } else if !fields::is_list_of_steps(&self.cell(Role::Value, row)) {
                 let reason = match self.fields.get(Role::F) {
                     Some(field) => format!("{} is empty, so the operation has no name", quote_name(&field.name)),
-                    None => self.missing_role("names the operation, such as read or write", "--field f=NAME"),
+                    None => self.missing_role(
+                        "names the operation, such as read or write",
+                        r#"--field f=NAME, or record a transaction as a `value` such as [["r","x",1],["w","x",2]]"#,
+                    ),
                 };
                 return Err(self.records.error_at(row, reason));
             }
@@ -269,10 +272,6 @@ impl<'r> Table<'r> {
 
 fn is_jepsen(records: &Records, fields: &Fields<'_>) -> bool {
     matches!(records.format, Format::Edn | Format::JepsenLog | Format::Json) && fields.names(Role::Type) == ["type"]
-}
-
-fn is_list_of_steps(value: &Value) -> bool {
-    value.as_list().is_some_and(|steps| steps.iter().all(|step| step.as_list().is_some()))
 }
 
 /// Sorts the rows into invocations, completions and messages.

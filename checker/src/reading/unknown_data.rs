@@ -1,7 +1,10 @@
-//! Finds the fields with unknown names that could be the key, the transaction or a value, based on their cells.
+//! Finds the fields with unknown names that could be the key, the client, the transaction or a value, based on their cells.
+
+use std::cmp::Ordering;
 
 use super::Reading;
 use super::fields::last_part;
+use super::intervals::Interval;
 use super::question::{Doubt, Inference, Scope};
 use super::table::{Layout, Table};
 use crate::Value;
@@ -30,7 +33,12 @@ pub(super) fn ask(table: &Table<'_>, inference: &mut Inference) -> Result<(), Fo
     if !inference.stated.fields.contains_key(&Role::Value) {
         ask_about_arguments(table, &unknown, inference)?;
     }
-    Ok(())
+    if unknown.is_empty() { Ok(()) } else { require_expected_values(table, &unknown) }
+}
+
+fn ask_about_role(role: Role, field: &Field, inference: &mut Inference) {
+    let [current, other] = [Vec::new(), vec![field.name.clone()]].map(|names| Reading::of_fields(role, names));
+    inference.ask(Doubt::Role(field.name.clone(), role.name()), Scope::AnyVerdict, current, vec![other]);
 }
 
 fn ask_about_transactions(table: &Table<'_>, unknown: &[&Field], inference: &mut Inference) {
@@ -39,9 +47,7 @@ fn ask_about_transactions(table: &Table<'_>, unknown: &[&Field], inference: &mut
         return;
     }
     for field in unknown.iter().filter(|field| !roles::is_label(&field.name) && may_be_transaction(field, table)) {
-        let answers = [Vec::new(), vec![field.name.clone()]].map(|names| Reading::of_fields(Role::Txn, names));
-        let [current, other] = answers;
-        inference.ask(Doubt::Transaction(field.name.clone()), Scope::AnyVerdict, current, vec![other]);
+        ask_about_role(Role::Txn, field, inference);
     }
 }
 
@@ -61,6 +67,33 @@ fn may_be_transaction(field: &Field, table: &Table<'_>) -> bool {
     }
     let long_count = step_counts.values().filter(|count| **count > 1).count();
     long_count > 1 && step_counts.len() > current_ids.len() && 3 * long_count >= step_counts.len()
+}
+
+/// Asks whether a field is the client, if operations overlap but never those that share its value. A client's own order
+/// only matters among equal times.
+pub(super) fn ask_about_clients(table: &Table<'_>, intervals: &[Interval], inference: &mut Inference) {
+    const MIN_OVERLAPS: usize = 3;
+    if table.fields.has(Role::Client)
+        || table.fields.unknown.is_empty()
+        || inference.stated.fields.contains_key(&Role::Client)
+    {
+        return;
+    }
+
+    let mut intervals = intervals.to_vec();
+    intervals.sort_by_key(|interval| (interval.start, interval.end));
+    if intervals.windows(2).filter(|pair| pair[1].start < pair[0].end).count() < MIN_OVERLAPS {
+        return;
+    }
+
+    for field in &table.fields.unknown {
+        let mut ends: HashMap<Code, i64> = HashMap::default();
+        let to_gap =
+            |interval: &Interval| Some(interval.start.cmp(&ends.insert(field.code(interval.row), interval.end)?));
+        if intervals.iter().filter_map(to_gap).min() == Some(Ordering::Equal) && 3 * ends.len() <= intervals.len() {
+            ask_about_role(Role::Client, field, inference);
+        }
+    }
 }
 
 fn ask_about_keys(table: &Table<'_>, unknown: &[&Field], inference: &mut Inference) {
@@ -128,7 +161,8 @@ fn may_be_key(field: &Field, table: &Table<'_>) -> bool {
     (2..count).contains(&distinct_count) && !only_names_the_operation
 }
 
-/// Asks whether an unknown field has the values that were read, if no read has a value.
+/// Asks whether an unknown field has the values that were read, if no read has a value. It also may if only reads
+/// have it, and all its values were written.
 fn ask_about_results(table: &Table<'_>, unknown: &[&Field], inference: &mut Inference) {
     let reads = table.completions().filter(|row| table.class(*row) == Class::Read);
     let has_value = |row| {
@@ -139,16 +173,20 @@ fn ask_about_results(table: &Table<'_>, unknown: &[&Field], inference: &mut Infe
                 && Meaning::of_word(&cell).is_none()
         })
     };
-    if unknown.is_empty() || reads.clone().any(has_value) {
-        return;
-    }
+    let has_values = reads.clone().any(has_value);
+    let scope = if has_values { Scope::AnyVerdict } else { Scope::Violations };
+    let has_only_results = |field: &Field| {
+        let mut rows = table.completions().filter(|row| !field.is_nil(*row));
+        rows.all(|row| table.class(row) == Class::Read && table.is_written(row, &field.value(row)))
+    };
+    let unknown = unknown.iter().filter(|field| !has_values || has_only_results(field));
 
     let result = table.fields.names(Role::Result);
     let may_be_result = |row, cell: &Value| !cell.is_nil() && (cell.as_text().is_none() || table.is_written(row, cell));
-    for field in unknown.iter().filter(|field| reads.clone().any(|row| may_be_result(row, &field.value(row)))) {
+    for field in unknown.filter(|field| reads.clone().any(|row| may_be_result(row, &field.value(row)))) {
         let other = Reading::of_fields(Role::Result, [vec![field.name.clone()], result.clone()].concat());
         let current = Reading::of_fields(Role::Result, result.clone());
-        inference.ask(Doubt::Values(field.name.clone()), Scope::Violations, current, vec![other]);
+        inference.ask(Doubt::Values(field.name.clone()), scope, current, vec![other]);
     }
 }
 
@@ -173,9 +211,13 @@ fn ask_about_arguments(table: &Table<'_>, unknown: &[&Field], inference: &mut In
         unknown.iter().copied().filter(|field| updates.clone().all(|row| !field.is_nil(row))).collect();
     // An increment needs no amount.
     if updates.clone().all(|row| table.class(row) == Class::Increment) {
-        for field in candidates {
+        // A set can have any elements.
+        let is_set =
+            table.records.fields.iter().flat_map(Field::stored_values).any(|(_, cell)| cell.as_list().is_some());
+        for field in candidates.into_iter().filter(|field| is_set || field.value(first_update).as_int().is_some()) {
+            let scope = if is_amount(field, table) { Scope::AnyVerdict } else { Scope::Violations };
             let current = Reading::of_fields(Role::Value, value.clone());
-            inference.ask(Doubt::Values(field.name.clone()), Scope::Violations, current, vec![with_field(field)]);
+            inference.ask(Doubt::Values(field.name.clone()), scope, current, vec![with_field(field)]);
         }
         return Ok(());
     }
@@ -188,17 +230,32 @@ fn ask_about_arguments(table: &Table<'_>, unknown: &[&Field], inference: &mut In
     Err(table.records.error_at(first_update, table.missing_role("has the values that were written", &options)))
 }
 
-/// Asks whether a number that only increments have is their amount, so that their value is their result.
-fn ask_about_amounts(table: &Table<'_>, unknown: &[&Field], inference: &mut Inference) {
-    let is_amount = |field: &Field, row| match table.class(row) {
+/// Returns whether every increment has a number in `field`, and no other operation has.
+fn is_amount(field: &Field, table: &Table<'_>) -> bool {
+    table.invocations().all(|row| match table.class(row) {
         Class::Increment => field.value(row).as_int().is_some(),
         _ => field.is_nil(row) || *field.value(row) == Value::Int(0),
-    };
+    })
+}
+
+/// Fails if a compare-and-set has only its new value, and an unknown field may have the expected value.
+fn require_expected_values(table: &Table<'_>, unknown: &[&Field]) -> Result<(), FormatError> {
+    let rows = table.invocations().filter(|row| table.name(*row).text == "cas");
+    let mut candidates =
+        unknown.iter().filter(|field| rows.clone().any(|row| table.is_written(row, &field.value(row))));
+    let Some(row) = rows.clone().find(|row| table.argument(*row).as_list().is_none()) else { return Ok(()) };
+    let Some(field) = candidates.next() else { return Ok(()) };
+    let options = Reading::of_fields(Role::Expected, vec![field.name.clone()]).to_options();
+    Err(table.records.error_at(row, table.missing_role("has the value that a `cas` expected", &options)))
+}
+
+/// Asks whether an unknown field has the amounts of the increments, so that their values are their results.
+fn ask_about_amounts(table: &Table<'_>, unknown: &[&Field], inference: &mut Inference) {
     let value = table.fields.names(Role::Value);
-    for field in unknown.iter().filter(|field| table.invocations().all(|row| is_amount(field, row))) {
+    for field in unknown.iter().filter(|field| is_amount(field, table)) {
         let result = Reading::of_fields(Role::Result, [table.fields.names(Role::Result), value.clone()].concat());
         let other = result.merged(&Reading::of_fields(Role::Value, vec![field.name.clone()]));
         let current = Reading::of_fields(Role::Value, value.clone());
-        inference.ask(Doubt::Values(field.name.clone()), Scope::Violations, current, vec![other]);
+        inference.ask(Doubt::Values(field.name.clone()), Scope::AnyVerdict, current, vec![other]);
     }
 }

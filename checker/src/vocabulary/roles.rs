@@ -80,9 +80,9 @@ const FLAGS: [(&str, Meaning, Meaning); 7] = [
     ("swapped", Meaning::Ok, Meaning::Rejected),
 ];
 
-/// The words in the names of fields that describe where a request went. Such a field is never an outcome, and
+/// The words in the names of fields that describe how a request traveled. Such a field is never an outcome, and
 /// never qualifies a key.
-const LABELS: &str = "zone az region dc datacenter rack trace span";
+const LABELS: &str = "zone az region dc datacenter rack trace span retry retries attempt attempts leader";
 
 /// The unit of a time or a duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -66,7 +66,7 @@ fn arb_event() -> impl Strategy<Value = History> {
 
 fn serialize(format: Format, history: &History) -> Vec<u8> {
     let mut bytes = Vec::new();
-    write(format, history, &mut bytes).unwrap();
+    write(format, history, &mut bytes).expect("the format can be written");
     bytes
 }
 
@@ -102,14 +102,14 @@ proptest! {
 /// Reads `text`, and asserts its detected format and its events. Each event is formatted as
 /// `process kind f key value error`.
 fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
-    let imported = read(text.as_bytes(), None).unwrap();
+    let imported = read(text.as_bytes(), None).expect("the file is well formed");
     assert_eq!(imported.format, format);
     let format_actor = |actor: Actor<'_>| match actor {
         Actor::Process(process_id) => process_id.to_string(),
         Actor::Other(name) => name.to_string(),
     };
     let format_event = |event: Event<'_>| {
-        let error = event.error.as_deref().unwrap_or("-");
+        let error = event.error.unwrap_or("-");
         format!(
             "{} {} {} {} {} {error}",
             format_actor(event.process),
@@ -271,7 +271,7 @@ fn matches_completions_to_invocations_without_processes() {
     let nemesis_event = "{:type :info :process :nemesis :f :start}";
     for (nemesis, nemesis_count) in [("", 0), (nemesis_event, 1)] {
         let imported = read(format!("{nemesis}{edn}").as_bytes(), None).unwrap();
-        let processes: Vec<_> = imported.history.events().map(|event| event.process.clone()).collect();
+        let processes: Vec<_> = imported.history.events().map(|event| event.process).collect();
         assert_eq!(
             processes[nemesis_count..],
             [0, 1, 1, 0].map(|process| Actor::Process(process + nemesis_count as u64))

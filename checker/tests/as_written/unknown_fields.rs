@@ -37,6 +37,7 @@ fn a_field_may_identify_transactions() {
 #[test]
 fn a_field_may_hold_the_amounts_or_the_results() {
     assert_question("counter", &table("f,delta,value", "inc,2,2; inc,3,5; read,,5"), "value=delta");
+    assert_question("register", &table("f,value,actual", "write,1,; write,2,; read,2,1"), "result=actual");
     for (result, verdict) in [(2, "valid"), (1, "invalid: stale-read")] {
         let history = table("f,value,actual", &format!("write,1,; read,,1; write,2,; read,,{result}"));
         assert_check_output("register", &history, verdict, "result=actual");
@@ -85,6 +86,7 @@ fn messages_that_differ_in_their_numbers_are_one_word() {
 #[test]
 fn a_failure_whose_error_is_a_timeout_may_have_taken_effect() {
     let history = |error| table("f,value,status,error", &format!("write,1,FAIL,{error}; read,1,OK,"));
+    assert_question("register", &history("rpc timeout").replace("error", "message"), "message:rpc timeout=info");
     assert_question("register", &history("timed out"), "error:timed out=info");
     assert_check_output("register", &history("read-only replica"), "invalid", "");
 }
@@ -107,4 +109,47 @@ fn a_question_prefers_the_options_that_give_the_opposite_verdict() {
 
     let rows = "SET,[k 1],OK; SET,[l 2],OK; GET,[k],1; GET,[k],1; GET,[k],1; GET,[l],2";
     assert_check_output("register", &table("cmd,args,reply", rows), "unknown", "valid with --field values=independent");
+}
+
+#[test]
+fn a_response_time_is_an_end_or_a_duration() {
+    for ([first, second, third], verdict) in
+        [([991, 1005, 1025], "invalid"), ([991, 1030, 1025], "valid"), ([1, 5, 5], "invalid"), ([1, 30, 5], "valid")]
+    {
+        let rows = format!("990,{first},write,1\n1000,{second},write,2\n1020,{third},read,1\n");
+        assert_check_output("register", &format!("invoke_time,response_time,f,value\n{rows}"), verdict, "");
+    }
+}
+
+#[test]
+fn an_ignored_amount_cannot_hide_a_lost_increment() {
+    assert_question("counter", &table("f,amount,value", "inc,5,; inc,5,; read,,2"), "value=value,amount");
+    assert_check_output("counter", &table("f,run,value", "inc,a,; inc,a,; read,a,1"), "invalid", "");
+}
+
+#[test]
+fn harmless_fields_change_nothing() {
+    for (column, [first, second, third]) in
+        [("retries", ["0", "1", "0"]), ("phase", ["start", "steady", "steady"]), ("applied", ["true", "true", "false"])]
+    {
+        let rows = format!("write,1,{first}; write,2,{second}; read,2,{third}");
+        assert_check_output("register", &table(&format!("f,value,{column}"), &rows), "valid", "");
+    }
+}
+
+#[test]
+fn a_refusal_names_the_field_that_may_have_the_expected_value() {
+    let history = table("f,prev,value", "write,,1; cas,1,2; read,,2");
+    assert_check_output("cas-register", &history, "refused", "--field expected=prev");
+    assert!(check_with_fields("cas-register", &["expected=prev"], &history).starts_with("valid"));
+}
+
+#[test]
+fn a_list_of_steps_is_a_transaction_under_any_name() {
+    assert_check_output("rw-register", &table("ops", "[[w x 1]]; [[r x nil]]"), "invalid", "value=ops");
+}
+
+#[test]
+fn an_optional_query_may_not_be_a_part_of_the_key() {
+    assert_question("register", &table("f,url,value", "put,/kv/x,1; get,/kv/x,1; get,/kv/x?stale=true,"), "url.query");
 }

@@ -2,6 +2,7 @@
 //!
 //! The expected verdict comes from a search of every order. `NETSPLIT_RANDOM_HISTORIES` sets the number of files.
 
+mod damaged_results;
 mod oracle;
 mod random;
 mod recorder;

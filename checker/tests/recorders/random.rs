@@ -19,4 +19,17 @@ impl Random {
     pub(crate) fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.below(choices.len())]
     }
+
+    /// Drops, repeats or alters one of `items`, or swaps two of them.
+    pub(crate) fn damage<T: Clone>(&mut self, items: &mut Vec<T>, alter: impl FnOnce(&mut Random, &mut T)) {
+        let Some([first, second]) = (!items.is_empty()).then(|| [(); 2].map(|()| self.below(items.len()))) else {
+            return;
+        };
+        match self.below(5) {
+            0 => drop(items.remove(first)),
+            1 => items.insert(second, items[first].clone()),
+            2 => items.swap(first, second),
+            _ => alter(self, &mut items[first]),
+        }
+    }
 }

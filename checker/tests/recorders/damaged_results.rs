@@ -5,12 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use super::judge;
-use crate::formats::{self, Format};
-use crate::history::notation::parse_history;
-use crate::history::random::{self, SplitMix};
-use crate::linearizable::Options;
-use crate::{History, Kind, Value, Verdict};
+use netsplit_checker::formats::{self, Format, Imported, Limits, Records};
+use netsplit_checker::judge::judge;
+use netsplit_checker::linearizable::Options;
+use netsplit_checker::{History, Kind, Value, Verdict};
+
+use crate::random::Random;
+
+/// The number of damaged histories for each model.
+const DAMAGED_COUNT: u64 = 100;
 
 /// Returns whether the damaged results are legal, given the original results.
 type IsLegal = fn(damaged: &[Value], original: &[Value]) -> bool;
@@ -122,7 +125,7 @@ fn numbers(values: &[Value]) -> Vec<i64> {
     all_numbers
 }
 
-fn damage_value(rng: &mut SplitMix, value: &mut Value) {
+fn damage_value(rng: &mut Random, value: &mut Value) {
     *value = match &*value {
         Value::Int(number) => Value::Int(if rng.below(2) == 0 { number + 1 } else { number - 1 }),
         Value::Text(text) => Value::text(format!("{text}z")),
@@ -142,28 +145,34 @@ fn damage_value(rng: &mut SplitMix, value: &mut Value) {
 
 /// Returns the history of `operations`, and the positions of the results that follow an arrow.
 fn build_history(operations: &str) -> (History, Vec<usize>) {
+    let to_line = |index: usize, kind: &str, f: &str, value: &str| {
+        let (key, value) = value.split_once('=').unwrap_or(("nil", value));
+        format!("{{:index {index} :process 0 :type :{kind} :f :{f} :key {key} :value {value}}}")
+    };
     let mut lines = Vec::new();
     let mut result_positions = Vec::new();
     for operation in operations.split("; ") {
         let (request, result) = operation.split_once(" -> ").map_or((operation, None), |(a, b)| (a, Some(b)));
         let (f, argument) = request.split_once(' ').unwrap_or((request, "nil"));
-        lines.push(format!("0 invoke {f} {argument}"));
+        lines.push(to_line(lines.len(), "invoke", f, argument));
         result_positions.extend(result.map(|_| lines.len()));
-        lines.push(format!("0 ok {f} {}", result.unwrap_or(argument)));
+        lines.push(to_line(lines.len(), "ok", f, result.unwrap_or(argument)));
     }
-    (parse_history(&lines.join("\n")), result_positions)
+
+    let records = Records::parse(lines.join("\n").as_bytes(), None, Limits::default()).expect("the lines are EDN");
+    (Imported::literal(&records).expect("the lines are events").history, result_positions)
 }
 
 /// Returns the verdict for the history after a round trip through a file, or `None` if the file is malformed.
 fn verdict(model: &str, history: &History) -> Option<Verdict> {
     let mut text = Vec::new();
-    formats::write(Format::Edn, history, &mut text).unwrap();
+    formats::write(Format::Edn, history, &mut text).expect("a vector accepts all bytes");
     let imported = formats::read(&text[..], None).ok().filter(|imported| imported.find_defect(true).is_none())?;
     // A result that is no longer an acknowledgment makes the outcome unknown, and the file says less than before.
     if imported.history.events().any(|event| event.kind == Kind::Info) {
         return None;
     }
-    Some(judge(model, None, &imported.history, Options::default()).unwrap().verdict)
+    Some(judge(model, None, &imported.history, Options::default()).expect("the model exists").verdict)
 }
 
 #[test]
@@ -175,9 +184,9 @@ fn a_damaged_result_passes_only_if_it_is_legal() {
             positions.iter().map(|position| history.event(*position).value.clone()).collect()
         };
         let damaged_history = |seed| {
-            let mut rng = SplitMix(seed);
+            let mut rng = Random(seed);
             let mut history = valid_history.clone();
-            let [position, other_position] = [(); 2].map(|()| positions[rng.index(positions.len())]);
+            let [position, other_position] = [(); 2].map(|()| positions[rng.below(positions.len())]);
             let mut value = history.event(position).value.clone();
             if position != other_position && rng.below(3) == 0 {
                 history.set_value(other_position, &value);
@@ -190,7 +199,7 @@ fn a_damaged_result_passes_only_if_it_is_legal() {
         };
 
         for model in *models {
-            let damaged_histories = (0..random::history_count() / 20).map(damaged_history);
+            let damaged_histories = (0..DAMAGED_COUNT).map(damaged_history);
             let is_wrong = |history: &History| match verdict(model, history) {
                 Some(Verdict::VALID) => !is_legal(&results(history), &results(&valid_history)),
                 Some(Verdict::Invalid(_)) => is_legal(&results(history), &results(&valid_history)),
