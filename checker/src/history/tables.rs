@@ -116,8 +116,8 @@ pub(super) fn value_by_id(entries: &[Value], id: usize) -> &Value {
 #[derive(Clone, Default)]
 pub(super) struct Values {
     entries: Vec<Value>,
-    /// Recent integers with their IDs, indexed by their low bits. A read usually returns a recent write, and shares its entry.
-    /// A table with few entries has no such cache.
+    /// Recent integers with their IDs, indexed by their low bits. A read usually returns a recent write, and shares its
+    /// entry. A table with few entries has no such cache.
     recent_integers: Vec<Option<(i64, NonZeroU32)>>,
 }
 

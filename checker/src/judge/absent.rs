@@ -129,7 +129,8 @@ fn doubtful_results<'h>(history: &'h History, initial: &Value) -> BTreeSet<&'h V
     unwritten.into_iter().filter(is_doubtful).collect()
 }
 
-/// Asks for the meaning of the results that no client wrote. Only a register can read 0 for a missing key without being wrong.
+/// Asks for the meaning of the results that no client wrote. Only a register can read 0 for a missing key without being
+/// wrong.
 pub(super) fn questions(model: &str, history: &History, initial: &Value, stated: &Reading) -> Vec<Question> {
     /// The number of words that a question lists. More words are answered together.
     const MAX_LISTED_WORDS: usize = 3;

@@ -1,5 +1,5 @@
-//! Finds histories in which nothing was written or read. Reads of an object that never changed agree with every model, so such
-//! a history shows nothing about the system.
+//! Finds histories in which nothing was written or read. Reads of an object that never changed agree with every model,
+//! so such a history shows nothing about the system.
 
 use std::collections::BTreeMap;
 

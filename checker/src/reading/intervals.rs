@@ -144,8 +144,8 @@ enum Overlaps {
     Most,
 }
 
-/// Estimates how many operations last over twice as long as the time until their client's next operation. Returns `None` if no
-/// client has two operations.
+/// Estimates how many operations last over twice as long as the time until their client's next operation. Returns
+/// `None` if no client has two operations.
 fn overlapping_share(table: &Table<'_>, intervals: &Intervals) -> Option<Overlaps> {
     let mut intervals = intervals.all.clone();
     intervals.sort_unstable_by_key(|interval| interval.start);

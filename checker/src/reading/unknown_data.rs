@@ -1,4 +1,5 @@
-//! Finds the fields with unknown names that could be the key, the client, the transaction or a value, based on their cells.
+//! Finds the fields with unknown names that could be the key, the client, the transaction or a value, based on their
+//! cells.
 
 use std::cmp::Ordering;
 

@@ -3,8 +3,8 @@
 //!
 //! [`definitions`] has a table of what each level forbids, with sources.
 //!
-//! [`analyze_list_append`] and [`analyze_rw_register`] build a dependency graph of the transactions and search it for cycles.
-//! [`levels_up_to`] decides which levels sessions of reads and writes satisfy when no real-time information is
+//! [`analyze_list_append`] and [`analyze_rw_register`] build a dependency graph of the transactions and search it for
+//! cycles. [`levels_up_to`] decides which levels sessions of reads and writes satisfy when no real-time information is
 //! available. [`bank`], [`swap`], [`long_fork`] and [`causal_reverse`] each detect one anomaly, in a workload designed
 //! to expose it.
 
