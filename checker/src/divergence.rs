@@ -1,6 +1,8 @@
-//! Checks eventual consistency for transactions, whose reads and writes no other checker compares key by key.
+//! Compares the final reads of each key. This checks eventual consistency for transactions, which have no other checker.
 
-use crate::data::{Object, Read};
+use std::collections::BTreeSet;
+
+use crate::data::{DataType, Object, Read};
 use crate::facts::Facts;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::{Evidence, Value, Verdict};
@@ -13,6 +15,23 @@ pub fn check(facts: &Facts<'_>) -> Verdict {
         return Verdict::Invalid(divergences);
     }
     facts.reject_losses(|loss| loss.winner.is_none())
+}
+
+/// Returns whether the last reads of some key differ between two nodes. A late write can explain that, but then the history
+/// does not show that the nodes ever agree.
+pub fn ends_in_disagreement(facts: &Facts<'_>) -> bool {
+    let Some(data) = facts.data() else { return false };
+    let agree = |[a, b]: &[&Read<'_>; 2]| match (data.kind, a.value.as_list().zip(b.value.as_list())) {
+        _ if a.value == b.value || a.is_empty() && b.is_empty() => true,
+        (DataType::Set, Some((a, b))) => BTreeSet::from_iter(a) == BTreeSet::from_iter(b),
+        _ => false,
+    };
+
+    data.objects.values().any(|object| {
+        let mut reads = object.final_reads();
+        reads.retain(|read| read.operation.invocation().node.is_some());
+        !reads.array_windows().all(agree)
+    })
 }
 
 /// Finds two final reads that differ. An unfinished write excuses that, because it may take effect between the reads.

@@ -5,12 +5,14 @@
 //! are swapped. An update that returned the counter's new value is also a read, which must include the update.
 //!
 //! A read invoked after the quiet period (`settled_from`) must match an exact sum. That sum includes every acknowledged
-//! amount once, and every pending amount at most once.
+//! amount once, and every pending amount at most once. If reads may lag, two such reads can differ only by a pending
+//! update that took effect between them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::data::{DataType, update_amount};
 use crate::finding::data::{CounterAnomaly, Updates};
+use crate::finding::replicas::ReplicaAnomaly;
 use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
 use crate::{Checker, Event, Evidence, History, Linearizable, Operation, Outcome, Value, Verdict};
@@ -176,6 +178,30 @@ impl Counter {
         (violations, undecided_read)
     }
 
+    /// Finds a final read that differs from an earlier one, in a direction in which no unfinished update moves the counter.
+    fn find_divergence(&self, key: &Value, adds: &[CounterUpdate<'_>], reads: &[ObservedRead<'_>]) -> Option<Evidence> {
+        let settled_from = self.settled_from.filter(|_| self.may_lag)?;
+        let final_reads = &reads[reads.partition_point(|(read, _)| read.index() < settled_from)..];
+        let first = final_reads.first()?;
+
+        let is_unfinished = |add: &&CounterUpdate<'_>| !add.operation.is_ok() || !add.operation.precedes(&first.0);
+        let can_move = |sign| adds.iter().filter(is_unfinished).any(|add| add.amount.signum() == sign);
+        let pair = [-1, 1].into_iter().filter(|sign| !can_move(*sign)).find_map(|sign| {
+            let mut furthest = first;
+            final_reads.iter().find_map(|read| {
+                let change = (i128::from(read.1) - i128::from(furthest.1)).signum();
+                if change == -sign {
+                    furthest = read;
+                }
+                (change == sign && furthest.0.precedes(&read.0)).then_some([furthest, read])
+            })
+        })?;
+
+        let reads = pair.map(|(read, value)| (read.index(), Value::Int(*value)));
+        let evidence = Evidence::new("divergence", key, reads.iter().map(|(index, _)| *index));
+        Some(evidence.with_anomaly(ReplicaAnomaly::Diverged { reads, writes: None }))
+    }
+
     /// Returns every total formed by the acknowledged amounts plus any subset of the other amounts. Returns `None` if
     /// there are more than `MAX_SUMS` totals.
     fn possible_sums(&self, adds: &[CounterUpdate<'_>], read: &Operation<'_>) -> PossibleSums {
@@ -312,6 +338,9 @@ impl Checker for Counter {
         let mut first_undecided_read = None;
         for (key, (adds, reads)) in &ops_by_key {
             let (key_violations, undecided_read) = self.check_reads(key, adds, reads);
+            if key_violations.is_empty() {
+                violations.extend(self.find_divergence(key, adds, reads));
+            }
             violations.extend(key_violations);
             first_undecided_read = first_undecided_read.or(undecided_read);
         }
@@ -356,6 +385,17 @@ mod tests {
         let final_read_prefix = "0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 0\n1 invoke read\n1 ok read ";
         assert_eq!(check_with_lag(&format!("{final_read_prefix}0")), "below-lower-bound");
         assert_eq!(check_with_lag(&format!("{final_read_prefix}2")), "valid");
+    }
+
+    #[test]
+    fn a_pending_update_moves_the_final_reads_in_one_direction_only() {
+        let check = |amount: i64, counts: [i64; 3]| {
+            let reads = counts.map(|count| format!("1 invoke read\n1 ok read {count}")).join("\n");
+            let counter = Counter { initial: 0, settled_from: Some(2), may_lag: true };
+            check_and_summarize(&counter, &format!("0 invoke add {amount}\n0 info add {amount}\n{reads}"))
+        };
+        assert_eq!([check(1, [0, 1, 1]), check(-1, [0, 0, -1])], ["valid"; 2]);
+        assert_eq!([check(1, [0, 1, 0]), check(-1, [0, -1, 0])], ["divergence"; 2]);
     }
 
     #[test]

@@ -22,6 +22,7 @@
 //! | [`pause`] | Measures how long clients got no successful response. |
 //! | [`exhaustive`] | Plans one run for every placement of one fault. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
+//! | [`optional_step`] | Keeps a bug in shrinking or reporting from losing a verdict. |
 //! | [`deployment`] | Says what runs on the nodes, and lets another crate replace parts of these stages. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
 //! | [`regressions`], [`commits`] | Replay the stored runs of earlier bugs, and record their Git commits. |
@@ -58,6 +59,7 @@ pub mod hooks;
 pub mod judge;
 pub mod model;
 pub mod notice;
+pub mod optional_step;
 #[doc(hidden)]
 pub mod output_dir;
 pub mod pause;

@@ -11,7 +11,7 @@ use crate::judge::assessment::Assessment;
 use crate::judge::{Results, Run};
 use crate::pause;
 use crate::plan::case::Case;
-use crate::run_files::{ReportRequest, data_files};
+use crate::run_files::{ReportRequest, data_files, files_without_reports};
 use crate::simulate::{self, UnfinishedRun};
 pub use crate::trial::{Frequency, Trial};
 
@@ -41,17 +41,22 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
 
     let mut trial = Trial { case, recording, results };
 
-    // Report: the files present these results. A failure is replayed to record what each node held and sent.
+    let save = |trial: &Trial, files: io::Result<OutputFiles>| {
+        files.and_then(|files| command.save(trial, &dir, &files)).map_err(|error| RunError::Report(dir.clone(), error))
+    };
+
+    // Report: the files present these results. A failure is saved first, and then replayed to record what each node held
+    // and sent.
     if !trial.signatures().is_empty() {
+        save(&trial, files_without_reports(&trial, &assessment, command.redis_version()))?;
         trial.add_details();
     }
-    let write_error = |error| RunError::Report(dir.clone(), error);
     let files = if command.wants_reports(&trial.case, &trial.results) {
         ReportRequest::new(&trial, &assessment, &dir).files(command.redis_version())
     } else {
         data_files(&trial, &assessment, command.redis_version())
     };
-    command.save(&trial, &dir, &files.map_err(write_error)?).map_err(write_error)?;
+    save(&trial, files)?;
 
     Ok(SavedTrial { trial, assessment, success_percent, longest_pause, dir })
 }

@@ -8,6 +8,7 @@ use crate::config::ProgramCluster;
 use crate::judge::Results;
 use crate::judge::assessment::{Anomaly, Assessment};
 use crate::judge::stored::Label;
+use crate::optional_step;
 use crate::trial::{Frequency, Trial};
 
 /// The files from which the other files of a run can be regenerated.
@@ -78,7 +79,8 @@ impl<'a> ReportRequest<'a> {
     pub fn files(&self, redis_version: Option<&str>) -> io::Result<OutputFiles> {
         let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
         let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
-        serialize(self.trial, self.assessment, render(self), redis_version)
+        let reports = optional_step::attempt("writing the report", || render(self));
+        serialize(self.trial, self.assessment, reports.unwrap_or_default(), redis_version)
     }
 }
 
@@ -88,9 +90,18 @@ pub(crate) fn data_files(
     assessment: &Assessment,
     redis_version: Option<&str>,
 ) -> io::Result<OutputFiles> {
-    let mut files = serialize(trial, assessment, Vec::new(), redis_version)?;
+    let mut files = files_without_reports(trial, assessment, redis_version)?;
     files.retain(|(name, _)| DATA_FILES.contains(name));
     Ok(files)
+}
+
+/// Returns the verdict and all of the evidence for it.
+pub(crate) fn files_without_reports(
+    trial: &Trial,
+    assessment: &Assessment,
+    redis_version: Option<&str>,
+) -> io::Result<OutputFiles> {
+    serialize(trial, assessment, Vec::new(), redis_version)
 }
 
 fn serialize(

@@ -241,11 +241,14 @@ fn check_inferred_models(request: CheckRequest<'_>, readings: &Readings, notes: 
     let imported = readings.first();
     let history = &imported.history;
     let test_options = model_choice::test_options(path, imported.format == Format::JepsenLog);
-    let Some(Choice { models, init: logged_init, availability, notes: choice_notes }) =
+    let Some(Choice { models, init: logged_init, availability, notes: choice_notes, refusal }) =
         model_choice::choose(path, imported, &test_options)
     else {
         return Err(no_model_error(path, history));
     };
+    if let Some(reason) = refusal {
+        return Err(history_source::file_error(path, reason));
+    }
     for line in choice_notes {
         notes.add(line);
     }

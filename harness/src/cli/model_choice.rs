@@ -56,6 +56,8 @@ pub(super) struct Choice {
     pub(super) availability: Option<Availability>,
     /// The lines that tell the user what was chosen, and how to choose otherwise.
     pub(super) notes: Vec<String>,
+    /// The reason why no verdict on `models` would answer what the log asks.
+    pub(super) refusal: Option<String>,
 }
 
 /// Reads the options of the run that produced `history_path`. `is_log` is whether that file is itself a Jepsen log.
@@ -114,7 +116,7 @@ pub(super) fn without_real_time(model: &str) -> String {
 impl Choice {
     fn new(models: Vec<String>, explanation: &str) -> Choice {
         let note = format!("using the model `{}` because {explanation}", models.join("` and `"));
-        Choice { models, init: None, availability: None, notes: vec![note] }
+        Choice { models, init: None, availability: None, notes: vec![note], refusal: None }
     }
 
     fn with_reason(model: &str, reason: &str) -> Choice {
@@ -124,7 +126,7 @@ impl Choice {
     fn for_transactions(model: &str, reason: &str, options: &TestOptions, has_real_time: bool) -> Choice {
         let names = requested_levels(options);
         let levels = strongest_levels(&names);
-        let mut choice = match levels[..] {
+        let choice = match levels[..] {
             [] if !has_real_time => Choice::with_reason(
                 &without_real_time(model),
                 &format!("{reason}, and the history has no real-time order"),
@@ -141,13 +143,14 @@ impl Choice {
             }
         };
 
-        if let Some(name) = names.iter().find(|name| parse_level(name).is_none()) {
+        // Strict serializability implies every other level.
+        let unknown_level =
+            names.iter().find(|name| parse_level(name).is_none() && levels != [Level::StrictSerializable]);
+        let refusal = unknown_level.map(|name| {
             let name = sanitize(name, MAX_QUOTED_CHARS);
-            choice
-                .notes
-                .push(format!("warning: the log requests `{name}`, which is not a level that netsplit can check"));
-        }
-        choice
+            format!("the log requests `{name}`, which netsplit cannot check; choose a level with --model {model}/LEVEL")
+        });
+        Choice { refusal, ..choice }
     }
 }
 

@@ -26,6 +26,7 @@ use self::seed_error::SeedError;
 use self::seed_output::{Layout, print_node_logs, print_run};
 pub(super) use self::seed_output::{format_scenario, format_size};
 use netsplit_core::judge::{Overall, Signature};
+use netsplit_core::optional_step;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 
@@ -159,20 +160,22 @@ impl Batch<'_> {
         // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
         let skipped_seeds = self.seeds.start + (finished_runs.len() + error_count) as u64..self.seeds.end;
 
-        let shrunk_runs = auto_shrink::shrink_each_finding(&finished_runs, self)?;
-
         let summary = Summary {
             finished_runs: &finished_runs,
             error_count,
             skipped_seeds: &skipped_seeds,
             requested_runs: self.seed_count(),
-            shrunk_runs: &shrunk_runs,
+            shrunk_runs: &[],
         };
-        summary.print();
-        self.write_table(table)?;
-        super::update_index(self.out_dir)?;
-        if let Some(dir) = summary.shown_dir() {
-            self.open.show_file(&dir.join("report.html"));
+        summary.print_verdict();
+        let table_path = self.write_table(table)?;
+
+        let shrunk_runs = auto_shrink::shrink_each_finding(&finished_runs, self)?;
+        let summary = Summary { shrunk_runs: &shrunk_runs, ..summary };
+        summary.emit_json();
+        self.explain(&summary)?;
+        if let Some(path) = table_path {
+            print_verbatim(&format!("table   {}", path.display()));
         }
 
         report_scenarios(&finished_runs);
@@ -192,17 +195,26 @@ impl Batch<'_> {
         Ok(worst_exit_code(verdicts.chain(coverage_verdict).map(Overall::exit_code)))
     }
 
-    fn write_table(&self, table: RunsTable) -> Result<()> {
+    /// Explains the worst run, after its verdict has been saved and printed.
+    fn explain(&self, summary: &Summary<'_>) -> Result<()> {
+        optional_step::attempt("explaining the run", || summary.print_worst_run());
+        super::update_index(self.out_dir)?;
+        if let Some(dir) = summary.shown_dir() {
+            self.open.show_file(&dir.join("report.html"));
+        }
+        Ok(())
+    }
+
+    /// Returns the path of the table, if it was written.
+    fn write_table(&self, table: RunsTable) -> Result<Option<PathBuf>> {
         let path = self.out_dir.join(RUNS_FILE);
         if self.seed_count() <= 1 || has_campaign(self.out_dir) {
-            return Ok(());
+            return Ok(None);
         }
 
         keep_failing_rows(self.out_dir, table.as_table())?;
-        if table.write(self.out_dir).map_err(|error| write_error(&path, &error))? {
-            print_verbatim(&format!("table   {}", path.display()));
-        }
-        Ok(())
+        let is_written = table.write(self.out_dir).map_err(|error| write_error(&path, &error))?;
+        Ok(is_written.then_some(path))
     }
 
     fn seed_count(&self) -> u64 {

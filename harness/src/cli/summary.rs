@@ -24,6 +24,10 @@ use super::output::{self, print_important, print_info, print_verbatim};
 use super::run::FinishedRun;
 use super::{print_evidence, print_steps, run_path};
 
+/// All verdicts, starting with the most severe.
+const VERDICTS: [Overall; 5] =
+    [Overall::Invalid, Overall::Liveness, Overall::Unknown, Overall::Vacuous, Overall::Valid];
+
 /// The results of a batch, for printing the final summary.
 pub(super) struct Summary<'a> {
     /// The runs that finished.
@@ -50,13 +54,12 @@ impl Summary<'_> {
         Some(self.shrunk_runs.first().map_or(&self.worst_run()?.dir, |failure| &failure.dir))
     }
 
-    /// Prints the summary.
-    pub(super) fn print(&self) {
+    /// Prints the number of runs with each verdict, and the verdict of the batch.
+    pub(super) fn print_verdict(&self) {
         self.print_counts();
         if let Some(worst_run) = self.worst_run() {
             self.print_assessment(worst_run);
         }
-        self.print_worst_run();
     }
 
     /// Prints any failure of the worst run, and where its files are.
@@ -110,34 +113,45 @@ impl Summary<'_> {
         }
     }
 
+    fn count_runs(&self, verdict: Overall) -> usize {
+        self.finished_runs.iter().filter(|run| run.results.overall == verdict).count()
+    }
+
+    fn skipped_count(&self) -> u64 {
+        self.skipped_seeds.end - self.skipped_seeds.start
+    }
+
     fn print_counts(&self) {
-        let count_runs =
-            |target_verdict| self.finished_runs.iter().filter(|run| run.results.overall == target_verdict).count();
-        let all_verdicts = [Overall::Invalid, Overall::Liveness, Overall::Unknown, Overall::Vacuous, Overall::Valid];
+        let count_runs = |verdict| self.count_runs(verdict);
         // `Unknown` and `Vacuous` share a label, so they are counted together.
-        let verdict_groups = all_verdicts.chunk_by(|a, b| a.label() == b.label());
+        let verdict_groups = VERDICTS.chunk_by(|a, b| a.label() == b.label());
         let totals =
             verdict_groups.map(|group| (group.iter().copied().map(count_runs).sum::<usize>(), group[0].label()));
         let mut count_texts: Vec<String> = totals
             .filter(|(run_count, _)| *run_count > 0)
             .map(|(run_count, label)| format!("{run_count} {label}"))
             .collect();
-        let skipped_count = self.skipped_seeds.end - self.skipped_seeds.start;
+        let skipped_count = self.skipped_count();
         count_texts.extend((self.error_count > 0).then(|| format!("{} could not run", self.error_count)));
         count_texts.extend((skipped_count > 0).then(|| format!("{skipped_count} skipped")));
-        let verdict_counts: BTreeMap<&str, usize> =
-            all_verdicts.iter().map(|verdict| (verdict.as_str(), count_runs(*verdict))).collect();
-        let shrunk_json: Vec<_> = self.shrunk_runs.iter().map(ShrunkRun::to_json).collect();
-        let assessment = self.assessment();
-        let document = json!({
-            "runs": self.requested_runs, "verdicts": verdict_counts, "not_run": self.error_count, "missing": skipped_count, "shrunk": shrunk_json,
-            "guarantees": assessment.guarantees(), "assessment": assessment,
-        });
-        output::emit_json("runs", &document);
         if self.requested_runs > 1 || self.finished_runs.is_empty() {
             print_info("");
             print_info(&format!("{}: {}", format_count(self.requested_runs, "run"), count_texts.join(", ")));
         }
+    }
+
+    /// Prints the summary as a JSON document, if that is the output format.
+    pub(super) fn emit_json(&self) {
+        let verdict_counts: BTreeMap<&str, usize> =
+            VERDICTS.iter().map(|verdict| (verdict.as_str(), self.count_runs(*verdict))).collect();
+        let shrunk_json: Vec<_> = self.shrunk_runs.iter().map(ShrunkRun::to_json).collect();
+        let assessment = self.assessment();
+        let document = json!({
+            "runs": self.requested_runs, "verdicts": verdict_counts, "not_run": self.error_count,
+            "missing": self.skipped_count(), "shrunk": shrunk_json,
+            "guarantees": assessment.guarantees(), "assessment": assessment,
+        });
+        output::emit_json("runs", &document);
     }
 
     fn assessment(&self) -> Assessment {

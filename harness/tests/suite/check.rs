@@ -392,7 +392,12 @@ fn checks_a_run_against_the_levels_that_its_log_asks_for() {
             1,
             "requests strict-serializable",
         ),
-        ("--consistency-models eventual", 1, "`eventual`"),
+        ("--consistency-models eventual", 64, "`eventual`, which netsplit cannot check"),
+        (
+            "--consistency-models read-uncommitted,bounded-staleness",
+            64,
+            "`bounded-staleness`, which netsplit cannot check",
+        ),
         ("--rate 5", 1, "--model rw-register/LEVEL"),
     ] {
         let (code, output) = check_run(&stale_read, arguments, &[]);

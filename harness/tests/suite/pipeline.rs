@@ -1,5 +1,6 @@
 //! Tests that each stage of a run uses the result of the stage before it.
 
+use std::cell::RefCell;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -44,7 +45,9 @@ fn plan() -> Result<Case, BadConfig> {
     Case::generate(0, &config, &Registry::builtin().with_only_workload(&WORKLOAD))
 }
 
-struct InMemory;
+/// Notes for each save whether it has the report.
+#[derive(Default)]
+struct InMemory(RefCell<Vec<bool>>);
 
 impl Command for InMemory {
     fn directory(&self, _: &Case) -> PathBuf {
@@ -60,14 +63,18 @@ impl Command for InMemory {
     }
 
     fn save(&self, _: &Trial, _: &Path, files: &OutputFiles) -> io::Result<()> {
-        assert!(files.iter().any(|(name, _)| *name == "report.html"));
+        let has_file = |wanted| files.iter().any(|(name, _)| *name == wanted);
+        assert!(has_file("results.json") && has_file("capsule.json"));
+        self.0.borrow_mut().push(has_file("report.html"));
         Ok(())
     }
 }
 
 #[test]
 fn a_run_with_its_reports_calls_a_checker_once() {
-    let Ok(run) = pipeline::run(plan().unwrap(), &InMemory) else { panic!("the run needs no external program") };
+    let command = InMemory::default();
+    let Ok(run) = pipeline::run(plan().unwrap(), &command) else { panic!("the run needs no external program") };
+    assert_eq!(command.0.take(), [false, true], "the failure is saved before its report exists");
     assert_eq!((run.trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
 
     run.trial.files(&run.dir, None, None).unwrap();

@@ -158,6 +158,20 @@ fn a_crash_closes_connections_in_an_order_that_does_not_depend_on_task_ids() {
 }
 
 #[test]
+fn a_run_that_needs_broadcast_or_multicast_is_undecided() {
+    async fn announce(target: &str) -> NodeResult {
+        UdpSocket::bind("0.0.0.0:9").await?.send_to(b"hello", target).await?;
+        pending().await
+    }
+    type NodeResult = Result<(), Box<dyn std::error::Error>>;
+
+    let is_undecided = |start| run("", start).results.overall == netsplit::judge::Overall::Unknown;
+    assert!(is_undecided(|_| Box::pin(announce("255.255.255.255:9"))));
+    assert!(is_undecided(|_| Box::pin(announce("239.0.0.1:9"))));
+    assert!(!is_undecided(|_| Box::pin(announce("n1:9"))));
+}
+
+#[test]
 fn a_connected_udp_socket_truncates_datagrams_and_ignores_other_senders() {
     async fn exchange(peer: Arc<str>) -> std::io::Result<()> {
         let socket = UdpSocket::bind("0.0.0.0:9").await?;

@@ -187,6 +187,9 @@ pub struct Annotations {
     /// The crashes of real programs, in order.
     #[doc(hidden)]
     pub crashes: Vec<crashes::ProgramCrash>,
+    /// The differences from a real deployment that real programs met.
+    #[doc(hidden)]
+    pub gaps: Vec<netsplit_platform::Gap>,
     /// The nodes that had exited at the end of the run, and that their restart policy left down.
     pub stopped_services: Vec<String>,
     /// The protocol steps that nodes reported, in order.
@@ -201,6 +204,9 @@ pub struct Annotations {
     /// The commands of a real Redis that the simulated Redis received and does not support.
     #[doc(hidden)]
     pub unsupported_redis_commands: BTreeSet<String>,
+    /// Whether a host sent a broadcast or a multicast, which the simulated network cannot deliver.
+    #[doc(hidden)]
+    pub has_group_datagrams: bool,
     /// The hashes from before secrets were masked, or `None` if the run has no secrets.
     #[doc(hidden)]
     pub unmasked_hashes: Option<UnmaskedHashes>,

@@ -11,7 +11,7 @@
 //! | 4 | has no successful write, or is a run with [too few successes](super::availability) | without evidence | 2 |
 //! | 5 | is from a workload that cannot confirm the chosen model | without evidence | 2 |
 //! | 6 | has no read that ended after a write to its key began | without evidence | 2 |
-//! | 7 | has final reads, but none of a written key, and the model is eventual or timeline | without evidence | 2 |
+//! | 7 | has no final read of a written key, or final reads that end in disagreement, and the model needs them | without evidence | 2 |
 //! | 8 | has faults, but tests none of them | without evidence | 2 |
 //! | 9 | has one of the gaps in [`Untested`] | kept, with a warning | 0 |
 //! | 10 | is any other history | kept | 0 |
@@ -46,8 +46,8 @@
 #[cfg(test)]
 mod tests;
 
-use netsplit_checker::Verdict;
 use netsplit_checker::facts::{Facts, FaultEvidence, FaultProgress, ReadEvidence, UNREAD_WRITES};
+use netsplit_checker::{Verdict, divergence};
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::system::Level;
 use serde::{Deserialize, Serialize};
@@ -127,6 +127,9 @@ fn find_missing_evidence(facts: &Facts<'_>, model: Model) -> Option<&'static str
     let expects_final_reads = needs_final_reads(model) && facts.schema.final_from.is_some() && evidence.reads.is_some();
     if expects_final_reads && facts.losses().checked + facts.losses().hidden == 0 {
         return Some("no written key has a final read");
+    }
+    if expects_final_reads && model != Model::Durable && divergence::ends_in_disagreement(facts) {
+        return Some("the last reads of a key differ between nodes, which a write with an unknown outcome may explain");
     }
 
     match evidence.faults.iter().map(progress).max()? {

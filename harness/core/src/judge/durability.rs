@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::facts::Facts;
 use netsplit_checker::lost_writes::LostWrite;
-use netsplit_checker::{Actor, Operation, Outcome, Value, Verdict};
+use netsplit_checker::{Actor, Cause, Operation, Outcome, Value, Verdict};
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::system::LossReason;
 
@@ -17,6 +17,18 @@ pub const CHECKER_NAME: &str = "durable";
 pub fn check(facts: &Facts<'_>, excuses: &[LossReason], surviving_writes: &BTreeSet<u64>) -> Verdict {
     let circumstances = Circumstances::new(facts, surviving_writes);
     facts.reject_losses(|loss| circumstances.find_reason(excuses, loss).is_none())
+}
+
+/// Like [`check`], for a run in which any lost write may have a surviving copy.
+pub(super) fn check_without_copies(facts: &Facts<'_>, excuses: &[LossReason]) -> Verdict {
+    let verdict = check(facts, excuses, &BTreeSet::new());
+    let all_lost_writes = facts.losses().lost.iter().map(|loss| loss.write.index()).collect();
+    if verdict.is_invalid() || !check(facts, excuses, &all_lost_writes).is_invalid() {
+        return verdict;
+    }
+
+    let reason = "the run is too long to record whether an intact disk had its lost writes; lower --duration or --rate";
+    Verdict::Unknown(Cause::Undecided(reason.to_owned()))
 }
 
 /// Returns whether the fault with this name can destroy synced data.

@@ -13,8 +13,8 @@ use Source::*;
 /// A source of findings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
-    /// The simulated Redis lacks a command that the system sent.
-    UnsupportedCommands,
+    /// The simulated Redis lacks a command that the system sent, or the network cannot deliver a multicast.
+    UnsupportedFeatures,
     /// A node missed its final reads.
     StuckNodes,
     /// The results of the history checkers.
@@ -96,11 +96,11 @@ const UNUSABLE: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake, Sil
 const ABORTED: &[Source] = &[FatalProtocolError, RuleMistake, EarlyEnd];
 
 /// The sources that hide every later source, because any finding could be an artifact of the simulation.
-const UNFAITHFUL: &[Source] = &[UnsupportedCommands];
+const UNFAITHFUL: &[Source] = &[UnsupportedFeatures];
 
 /// The sources, in the order in which the results list their findings.
 const TABLE: &[Row] = &[
-    Row(UnsupportedCommands, &[]),
+    Row(UnsupportedFeatures, &[]),
     Row(FatalProtocolError, &[]),
     Row(ProtocolErrors, &[&[FatalProtocolError]]),
     Row(RuleMistake, &[]),

@@ -38,6 +38,8 @@ pub struct Run<'r> {
     pub(crate) contract: Contract,
     /// The reason why too few requests succeeded for a pass.
     pub(super) shortfall: Option<String>,
+    /// Whether a lost disk may excuse a lost write, but the recording does not show which disks had the write.
+    has_unknown_copies: bool,
 }
 
 impl<'r> Run<'r> {
@@ -51,6 +53,7 @@ impl<'r> Run<'r> {
         let mut run = Run::of_history(case, seen, &recording.contents.annotations.errors);
         if run.contract.loss_reasons.as_ref().is_some_and(|reasons| reasons.contains(&LossReason::LostDisk)) {
             run.contract.surviving_writes = surviving_copies::find(case, recording, &run.facts);
+            run.has_unknown_copies = case.may_lose_disks() && recording.contents.annotations.storage.is_incomplete;
         }
         Run { history: &recording.history, ..run }
     }
@@ -62,7 +65,9 @@ impl<'r> Run<'r> {
         let facts = Facts::new(history, operations, schema(case, history));
         let main_phase = MainPhase::new(case, &facts.operations);
 
-        let mut run = Run { case, history, errors, facts, main_phase, contract: Contract::of(case), shortfall: None };
+        let contract = Contract::of(case);
+        let mut run =
+            Run { case, history, errors, facts, main_phase, contract, shortfall: None, has_unknown_copies: false };
         run.shortfall = find_shortfall(&run);
         run
     }
@@ -95,8 +100,12 @@ impl<'r> Run<'r> {
         // A loss that already violates the design's consistency model must not count as a second bug.
         let is_required = self.contract.model == Model::Durable;
         if is_required || !results.iter().any(|result| result.verdict.is_invalid()) {
-            let verdict = durability::check(&self.facts, excuses, &self.contract.surviving_writes);
-            if is_required || verdict.is_invalid() {
+            let verdict = if self.has_unknown_copies {
+                durability::check_without_copies(&self.facts, excuses)
+            } else {
+                durability::check(&self.facts, excuses, &self.contract.surviving_writes)
+            };
+            if is_required || !matches!(verdict, Verdict::Valid { .. }) {
                 results.push(CheckerResult { checker: durability::CHECKER_NAME.into(), verdict });
             }
         }

@@ -33,7 +33,7 @@ impl Sources for CommonSources<'_> {
     fn find(&self, source: Source) -> Vec<Detection> {
         let CommonSources { case, recording, operations, main_phase, fault_effects, .. } = self;
         match source {
-            Source::UnsupportedCommands => self.unsupported_commands(),
+            Source::UnsupportedFeatures => self.unsupported_features(),
             Source::StuckNodes => recording.stuck.iter().cloned().map(Detection::Stuck).collect(),
             Source::Consistency => results(self.checker_results.clone()),
             Source::EarlyEnd => {
@@ -61,18 +61,22 @@ impl Sources for CommonSources<'_> {
 
 impl CommonSources<'_> {
     /// Such a run is undecided instead of vacuous, because a Rust test ignores a vacuous run if another seed passes.
-    fn unsupported_commands(&self) -> Vec<Detection> {
-        let commands = &self.recording.contents.annotations.unsupported_redis_commands;
-        if commands.is_empty() {
-            return Vec::new();
-        }
+    fn unsupported_features(&self) -> Vec<Detection> {
+        let annotations = &self.recording.contents.annotations;
+        let names: Vec<String> =
+            annotations.unsupported_redis_commands.iter().map(|name| format!("`{name}`")).collect();
 
-        let names: Vec<String> = commands.iter().map(|name| format!("`{name}`")).collect();
-        let reason = format!(
-            "the simulated Redis does not support {}, so the run is inconclusive. Use other commands, or use a real \
-             Redis in real-program mode or with `--redis server` on the command line",
-            names.join(", ")
-        );
+        let reason = if !names.is_empty() {
+            format!(
+                "the simulated Redis does not support {}, so the run is inconclusive. Use other commands, or use a real \
+                 Redis in real-program mode or with `--redis server` on the command line",
+                names.join(", ")
+            )
+        } else if annotations.has_group_datagrams {
+            "the simulated network has neither broadcast nor multicast; send a datagram to each peer instead".to_owned()
+        } else {
+            return Vec::new();
+        };
         let verdict = Verdict::Unknown(Cause::Undecided(reason));
         results([CheckerResult { checker: SETUP_CHECKER.into(), verdict }])
     }

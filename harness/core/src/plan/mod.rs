@@ -342,7 +342,8 @@ impl Plan {
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
         let final_reads_ms = self.recovery_ms.saturating_add(timeouts_ms).saturating_add(retries_ms);
         let waits_ms = self.max_recovery_wait_ms(final_reads_ms).saturating_add(self.max_quiet_phase_ms());
-        self.settled_ms().saturating_add(final_reads_ms).saturating_add(waits_ms)
+        let repeated_reads_ms = self.quiet_ms.saturating_add(self.recovery_ms);
+        self.settled_ms().saturating_add(final_reads_ms).saturating_add(repeated_reads_ms).saturating_add(waits_ms)
     }
 
     /// Returns every client operation in the plan, paired with the node that it is sent to.

@@ -20,8 +20,9 @@ pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
             positions_by_number.extend(PlannedAction::from_op(&planned_op.op).map(|op| (op.number, (client, index))));
         }
     }
-    let invocations = trial.recording.history.events().filter(|event| event.kind == Kind::Invoke);
-    invocations
+    let main_phase = trial.recording.history.events().take_while(|event| event.time < trial.case.main_phase().end);
+    main_phase
+        .filter(|event| event.kind == Kind::Invoke)
         .filter_map(|event| Some((event.index, positions_by_number.remove(&ActionRecord::from_event(event)?.number)?)))
         .collect()
 }

@@ -24,6 +24,8 @@ pub mod heuristics;
 pub mod nodes;
 pub mod oracle;
 pub mod passes;
+#[cfg(test)]
+mod tests;
 pub mod times;
 pub mod work;
 
@@ -34,6 +36,7 @@ use netsplit_workloads::Workload;
 use crate::capsule::transcript::{Difference, render_transcript};
 use crate::deployment::Slot;
 use crate::judge::signature::Signature;
+use crate::optional_step;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{Plan, to_millis};
@@ -177,6 +180,9 @@ pub enum ShrinkError {
         .0.line, .0.describe("first run", "second run")
     )]
     Differs(Box<Difference>),
+    /// The search panicked.
+    #[error("shrinking failed because of a bug in netsplit")]
+    Panicked,
 }
 
 /// Shrinks the plan of `trial`, which must fail with `signature`. The result is run two more times to confirm that its
@@ -206,10 +212,14 @@ pub fn shrink_if(
     max_work: u64,
     condition: Box<dyn Fn(&Trial) -> bool + Sync>,
 ) -> Result<ShrinkResult, ShrinkError> {
-    // Rust nodes are cheap to run even if their Redis is real.
-    let run_passes = PASSES.select(trial.case.settings().has_expensive_runs, &passes::run_until_minimal);
     let mut search = Search::new(trial, signature, options, max_work);
     search.oracle.condition = condition;
+    optional_step::attempt("shrinking", || run_search(search, signature)).unwrap_or(Err(ShrinkError::Panicked))
+}
+
+fn run_search(mut search: Search<'_>, signature: &Signature) -> Result<ShrinkResult, ShrinkError> {
+    // Rust nodes are cheap to run even if their Redis is real.
+    let run_passes = PASSES.select(search.trial.case.settings().has_expensive_runs, &passes::run_until_minimal);
     run_passes(&mut search)?;
 
     search.trial.results.experiments = experiments::confirm_faults(&mut search)?;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_checker::{Actor, Event, Evidence, Kind};
+use netsplit_checker::{Actor, Evidence, Kind};
 use netsplit_nemesis::NONE;
 use netsplit_workloads::{Op, Workload};
 
@@ -277,18 +277,18 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
         return actions::invoked_op_positions(trial);
     }
     let scripts = &trial.case.scripts;
-    let (may_redirect, length_ms) = (trial.case.settings().may_redirect_requests, u128::from(trial.case.length_ms));
-    let may_be_redirected = |event: &Event<'_>| may_redirect && event.time.as_millis() < length_ms;
+    let may_redirect = trial.case.settings().may_redirect_requests;
     let mut next_op_index = vec![0; scripts.len()];
     let mut positions_by_event = BTreeMap::new();
-    for event in trial.recording.history.events() {
+    // A final read can look like the next operation of a script that its client never finished.
+    for event in trial.recording.history.events().take_while(|event| event.time < trial.case.main_phase().end) {
         let (Actor::Process(process), Kind::Invoke) = (&event.process, event.kind) else { continue };
         let client = usize::try_from(*process).unwrap_or(usize::MAX) % scripts.len();
         let Some(planned_op) = scripts[client].get(next_op_index[client]) else { continue };
         // An invocation that does not match the script's next operation is an extra read that is not part of the
         // script.
         let is_next_scripted_op = event.time.as_millis() >= u128::from(planned_op.at_ms)
-            && (event.node == Some(planned_op.node.as_str()) || may_be_redirected(&event))
+            && (event.node == Some(planned_op.node.as_str()) || may_redirect)
             && event.f == planned_op.op.f
             && *event.key == planned_op.op.key_value()
             && *event.value == planned_op.op.value();
@@ -302,7 +302,27 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_workloads::PlannedOp;
+
     use super::*;
+    use crate::plan::Config;
+    use crate::plan::case::Case;
+    use crate::registry::Registry;
+
+    #[test]
+    fn a_final_read_is_not_mistaken_for_an_operation_that_never_ran() {
+        let time_limit = std::time::Duration::from_secs(1);
+        let (workload, nemesis) = ("set".to_owned(), NONE.name.to_owned());
+        let config = Config { workload, nemesis, time_limit, clients: 1, rate: 5, ..Config::default() };
+        let mut trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
+        let positions = invoked_op_positions(&trial);
+        assert_eq!(positions.len(), trial.case.scripts[0].len());
+
+        let plan = &mut trial.case.plan;
+        let (node, op) = (plan.finale_nodes[0].clone(), plan.finale[0].clone());
+        plan.scripts[0].push(PlannedOp { at_ms: plan.length_ms - 1, node, op });
+        assert_eq!(invoked_op_positions(&trial), positions);
+    }
 
     #[test]
     fn matches_repeated_operations_on_a_key_individually() {

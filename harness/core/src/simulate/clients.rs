@@ -90,15 +90,24 @@ impl ClientTask {
     }
 
     /// Returns the client if it has more work. Otherwise, its connections close at once.
-    async fn run(mut self, plan: &Plan) -> Option<ClientTask> {
-        self.run_setup(plan).await;
-        self.run_main_phase(plan, &plan.scripts[self.index]).await;
+    async fn run(mut self, case: &Case) -> Option<ClientTask> {
+        self.run_setup(case).await;
+        self.run_main_phase(case, &case.scripts[self.index]).await;
 
         // A final read must reach the node that it names.
         self.client.stop_failover();
-        sleep_until(self.instant_at(plan.settled_ms())).await;
-        self.run_final_reads(plan).await;
-        self.has_quiet_phase(plan).then_some(self)
+        sleep_until(self.instant_at(case.settled_ms())).await;
+        self.run_final_reads(case).await;
+        self.finish_final_reads(case).await
+    }
+
+    /// Ends this client's share of the final reads. The last client to do so repeats the disputed reads. Returns the client if
+    /// it performs the quiet phase.
+    pub async fn finish_final_reads(mut self, case: &Case) -> Option<ClientTask> {
+        if self.tracker.count_finished_client() == self.client_count {
+            self.repeat_disputed_reads(case).await;
+        }
+        self.has_quiet_phase(case).then_some(self)
     }
 
     /// Converts a time in the plan to an instant.
@@ -177,7 +186,7 @@ impl ClientTask {
     }
 
     /// Returns whether this client performs the quiet phase.
-    pub fn has_quiet_phase(&self, plan: &Plan) -> bool {
+    fn has_quiet_phase(&self, plan: &Plan) -> bool {
         self.index == 0 && !plan.quiet_requests().is_empty()
     }
 

@@ -5,6 +5,7 @@
 //! | `state` | Creates the simulation, and turns it into a recording |
 //! | [`hosts`] | The nodes, Redis and their simulated machines |
 //! | [`clients`], `readiness` | The client tasks, which wait for the cluster, run scripts and then final reads |
+//! | `disputed_reads` | Repeats the final reads about which the nodes disagree |
 //! | `connection_faults` | Resets or silences single connections |
 //! | [`main_loop`], `fault_queue` | Steps the simulation, and starts and ends faults between steps |
 //! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
@@ -19,6 +20,7 @@ pub mod clients;
 mod connection_faults;
 pub mod dependencies;
 pub mod direct;
+mod disputed_reads;
 mod error;
 mod fault_queue;
 pub mod hosts;

@@ -19,6 +19,7 @@ struct Progress {
     last_response_ms: BTreeMap<Arc<str>, u64>,
     final_read_errors: BTreeMap<Arc<str>, String>,
     last_writer: Option<Arc<str>>,
+    finished_clients: usize,
 }
 
 impl ProgressTracker {
@@ -28,6 +29,13 @@ impl ProgressTracker {
         if is_write {
             progress.last_writer = Some(node.clone());
         }
+    }
+
+    /// Notes that a client has ended its final reads, and returns how many have.
+    pub(super) fn count_finished_client(&self) -> usize {
+        let mut progress = self.0.borrow_mut();
+        progress.finished_clients += 1;
+        progress.finished_clients
     }
 
     /// Returns the node that acknowledged a write most recently.

@@ -98,6 +98,7 @@ impl RunState {
         annotations.failure_reasons = errors.reasons;
         let disks = self.hosts.disks().into_iter();
         annotations.storage.disk_writes = disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
+        annotations.storage.is_incomplete |= annotations.storage.disk_writes.len() < self.hosts.machines.len();
         contents.annotations = annotations;
 
         let mut recording = Recording {

@@ -17,7 +17,7 @@ use crate::dead_requests::find_dead_request;
 use crate::logins::Logins;
 use crate::recovery::{RecoveryAnalysis, data_loss, last_round_index};
 use crate::{
-    checks, crash_loops, crashes, exits, misconfiguration, monotonic, node_errors, observed_updates,
+    checks, crash_loops, crashes, exits, gaps, misconfiguration, monotonic, node_errors, observed_updates,
     required_availability,
 };
 
@@ -53,6 +53,12 @@ impl Sources for ProgramSources<'_> {
         let ProgramSources { case, recording, ref actions, .. } = *self;
         let operations = self.common.operations;
         let mut findings = match source {
+            Source::UnsupportedFeatures => {
+                self.common.find(source).into_iter().chain(gaps::find_lost_communication(recording)).collect()
+            }
+            Source::MissingEvidence => {
+                self.common.find(source).into_iter().chain(gaps::find_weakened_fault(recording)).collect()
+            }
             Source::FatalProtocolError => results(fatal_protocol_error(case, recording)),
             Source::ProtocolErrors => results(node_errors::to_checker_result(&recording.mistakes, &recording.log)),
             Source::RuleMistake => {
@@ -94,7 +100,9 @@ impl Sources for ProgramSources<'_> {
                 let stopped = exits::find_stopped_services(case, recording);
                 [self.report_exits(&stopped.failures), doubts(stopped.doubts)].concat()
             }
-            Source::ServerErrors => results(crate::server_errors::check(case, recording, operations, actions.as_ref())),
+            Source::ServerErrors => {
+                Vec::from_iter(crate::server_errors::check(case, recording, operations, actions.as_ref()))
+            }
             // A default scenario or a drill whose target happens to be idle still tests as much as it does without faults.
             Source::IdleFaults if case.nemesis == APPLICATION.name || drills::find(&case.nemesis).is_some() => {
                 Vec::new()
@@ -105,14 +113,12 @@ impl Sources for ProgramSources<'_> {
                 None if self.settings.diagnoses_config => find_dead_request(&self.common.main_phase.operations),
                 None => None,
             }),
-            Source::UnsupportedCommands
-            | Source::StuckNodes
+            Source::StuckNodes
             | Source::EarlyEnd
             | Source::Invariants
             | Source::Unanswered
             | Source::Timeouts
-            | Source::IdleFaults
-            | Source::MissingEvidence => self.common.find(source),
+            | Source::IdleFaults => self.common.find(source),
         };
         self.add_message_details(&mut findings);
         findings

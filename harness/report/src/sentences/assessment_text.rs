@@ -1,13 +1,14 @@
 //! Puts an [`Assessment`] into words, for the terminal, a report and a campaign's summary.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks};
+use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks, ShortenedFaults};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::model::{self, Model};
 use netsplit_runtime::system::LossReason;
 
-use super::formatting::{capitalize, distinct, format_count, format_list, truncate};
+use super::formatting::{capitalize, distinct, format_count, format_duration, format_list, truncate};
 use crate::judge::Overall;
 
 /// The name of the crate that cross-checks linearizability.
@@ -86,6 +87,12 @@ pub fn has_unreported_violation(assessment: &Assessment) -> bool {
 /// Returns the sentences that say how to examine the anomalies of a pass.
 pub fn suggestions(assessment: &Assessment) -> Vec<&'static str> {
     let mut sentences = Vec::new();
+    if assessment.shortened_faults.is_some() {
+        sentences.push(
+            "Every fault ends with the main phase. Raise `--duration` for a longer fault, or use `--core` to keep a \
+             minority down during the final reads.",
+        );
+    }
     if assessment.losses().next().is_some() {
         sentences.push("To fail on a lost write and see how it was lost, use `--model durable`.");
     }
@@ -133,7 +140,10 @@ pub fn verdict(assessment: &Assessment, overall: Overall) -> String {
     let explanation = match overall {
         Overall::Valid => {
             let losses = loss_reasons(assessment).map(|reasons| format!(", and lost writes{reasons}"));
-            describe_by_basis(assessment, assessment.checks.iter(), describe_pass) + &losses.unwrap_or_default()
+            let shortened = assessment.shortened_faults.as_ref().map_or_default(describe_shortened_faults);
+            describe_by_basis(assessment, assessment.checks.iter(), describe_pass)
+                + &losses.unwrap_or_default()
+                + &shortened
         }
         Overall::Invalid => {
             let violations = assessment.all_checks().filter(|check| check.violated > 0);
@@ -154,6 +164,22 @@ pub fn verdict(assessment: &Assessment, overall: Overall) -> String {
     };
 
     if explanation.is_empty() { overall.label().to_owned() } else { format!("{}: {explanation}", overall.label()) }
+}
+
+/// Returns a clause such as `, but n1 returned early, at 5 s`.
+fn describe_shortened_faults(ShortenedFaults { returned_hosts, families, ends_ms, .. }: &ShortenedFaults) -> String {
+    let mut events = Vec::new();
+    if !returned_hosts.is_empty() {
+        events.push(format!("{} returned", list(returned_hosts)));
+    }
+    if !families.is_empty() {
+        let noun = if families.len() == 1 { "fault" } else { "faults" };
+        events.push(format!("the {} {noun} ended", list(families)));
+    }
+
+    let last_end = Duration::from_millis(ends_ms.last().copied().unwrap_or_default());
+    let preposition = if ends_ms.len() == 1 { "at" } else { "by" };
+    format!(", but {} early, {preposition} {}", events.join(" and "), format_duration(last_end))
 }
 
 /// The guarantees that share a basis, and the words around them.

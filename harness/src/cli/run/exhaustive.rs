@@ -16,7 +16,7 @@ use super::{Batch, format_size};
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::summary::{Summary, print_rows};
-use crate::cli::{CliError, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, update_index};
+use crate::cli::{CliError, Result, auto_shrink, interrupt, prepare_indexed_runs_dir};
 
 /// The result of one run, or the worst result among the runs of one placement.
 struct AttemptResult<'s> {
@@ -69,10 +69,7 @@ impl Batch<'_> {
             requested_runs: 1,
             shrunk_runs: &shrunk_runs,
         };
-        summary.print_worst_run();
-        update_index(self.out_dir)?;
-        summary.shown_dir().inspect(|dir| self.open.show_file(&dir.join("report.html")));
-        Ok(())
+        self.explain(&summary)
     }
 }
 

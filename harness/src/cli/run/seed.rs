@@ -9,6 +9,7 @@ use netsplit_core::capsule::OutputFiles;
 use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
 use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::{Overall, Results};
+use netsplit_core::optional_step;
 use netsplit_core::pipeline::{self, RunError, SavedTrial, Trial};
 use netsplit_core::plan::case::Case;
 
@@ -74,6 +75,8 @@ impl Batch<'_> {
             })?;
 
         let has_failed = !trial.signatures().is_empty();
+        let name_anomaly =
+            || optional_step::attempt("naming the anomaly", || Report::of_trial(&trial).anomaly_name(&assessment))?;
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),
@@ -81,7 +84,7 @@ impl Batch<'_> {
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
-            anomaly_name: has_failed.then(|| Report::of_trial(&trial).anomaly_name(&assessment)).flatten(),
+            anomaly_name: has_failed.then(name_anomaly).flatten(),
             success_percent,
             longest_pause,
             notes: ProgramNotes::collect(&trial, &self.source),

@@ -31,6 +31,8 @@ pub struct StorageLog {
     pub quorum_reads: Vec<QuorumRead>,
     /// The writes to the disk of each host, in order.
     pub disk_writes: BTreeMap<String, Vec<DiskWrite>>,
+    /// Whether the run was too long to keep its values or the writes of some disk.
+    pub is_incomplete: bool,
 }
 
 /// Where a node has put a value or a log entry.

@@ -5,6 +5,7 @@
 
 mod anomalies;
 mod of_run;
+mod shortened_faults;
 #[cfg(test)]
 mod tests;
 
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::anomalies::{Anomaly, AnomalyKind, Counts};
 pub(super) use self::of_run::Assessor;
+pub use self::shortened_faults::ShortenedFaults;
 pub use super::contract::Basis;
 use super::contract::Contract;
 use super::decide::Untested;
@@ -37,6 +39,9 @@ pub struct Assessment {
     pub excluded_faults: BTreeSet<String>,
     /// The families of the planned faults that the system's guarantee does not cover.
     pub uncovered_faults: BTreeSet<String>,
+    /// The scheduled faults that the end of the main phase cut short.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shortened_faults: Option<ShortenedFaults>,
     /// The numbers of anomalies, if the system is ping-pong or a link shortener, or the model is durability.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counts: Option<Counts>,
@@ -117,6 +122,9 @@ impl Assessment {
         self.faults.extend(other.faults.iter().cloned());
         self.excluded_faults.extend(other.excluded_faults.iter().cloned());
         self.uncovered_faults.extend(other.uncovered_faults.iter().cloned());
+        if let Some(shortened) = &other.shortened_faults {
+            self.shortened_faults.get_or_insert_default().add(shortened);
+        }
 
         if let Some(counts) = &other.counts {
             self.counts.get_or_insert_default().add(counts);

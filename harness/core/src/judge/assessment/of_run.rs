@@ -7,7 +7,7 @@ use netsplit_checker::specification;
 use netsplit_checker::verdict::CrossCheck;
 use netsplit_runtime::system::Level;
 
-use super::{Assessment, Check, Counts, CrossChecks, anomalies};
+use super::{Assessment, Check, Counts, CrossChecks, ShortenedFaults, anomalies};
 use crate::judge::availability::fails_without_faults;
 use crate::judge::contract::Basis;
 use crate::judge::decide::{Decision, Outcome};
@@ -79,6 +79,7 @@ impl<'a, 'r> Assessor<'a, 'r> {
             faults: case.families_in_plan().into_iter().map(str::to_owned).collect(),
             excluded_faults: contract.excluded_faults.clone(),
             uncovered_faults: contract.uncovered_faults.clone(),
+            shortened_faults: ShortenedFaults::of(case),
             contract: contract.clone(),
             ..Assessment::default()
         };

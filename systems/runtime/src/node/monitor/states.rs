@@ -49,6 +49,7 @@ impl State {
             self.has_discarded_changes = true;
             self.published_changes = Vec::new();
             self.annotations.causes.states = Vec::new();
+            self.annotations.storage.is_incomplete = true;
             self.annotations.storage.places = Vec::new();
             self.annotations.versions.clear();
             self.annotations.storage.values.clear();
@@ -120,6 +121,11 @@ impl InvariantMonitor {
     #[doc(hidden)]
     pub fn report_quorum_sizes(&self, read: usize, write: usize) {
         self.lock_state().annotations.quorum_sizes = Some(QuorumSizes { read, write });
+    }
+
+    /// Reports a broadcast or a multicast, which the simulated network cannot deliver.
+    pub(crate) fn report_group_datagram(&self) {
+        self.lock_state().annotations.has_group_datagrams = true;
     }
 
     pub(crate) fn report_mark(&self, name: &'static str) {

@@ -19,6 +19,7 @@ use tokio::time::Instant;
 use turmoil::net::TcpStream;
 
 use super::Node;
+use super::monitor::InvariantMonitor;
 use super::pause::PauseGate;
 use crate::net::Net;
 use freeze::Freeze;
@@ -91,6 +92,11 @@ impl Process {
     /// Returns the process of `host`, unless it is down.
     pub fn on_host(host: &str) -> Option<Rc<Process>> {
         Process::find(|process| **process.net.host() == *host)
+    }
+
+    /// Returns the monitor that all nodes of the run share, unless they are all down.
+    pub(crate) fn monitor() -> Option<InvariantMonitor> {
+        Some(Process::find(|process| process.node.is_some())?.node.as_ref()?.board.clone())
     }
 
     fn find(is_wanted: impl Fn(&Rc<Process>) -> bool) -> Option<Rc<Process>> {

@@ -117,6 +117,7 @@ impl RecoveryPhase<'_> {
             !self.has_stuck_node()
         } else {
             self.run_final_reads().await;
+            self.clients[0].repeat_disputed_reads(self.case).await;
             self.checks.settle().await;
             !self.has_stuck_node() && self.probe_operations().await
         };

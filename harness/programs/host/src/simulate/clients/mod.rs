@@ -95,7 +95,7 @@ async fn run_client(mut task: ClientTask, case: Rc<Case>) -> Option<ClientTask> 
 
     sleep_until(task.instant_at(case.settled_ms())).await;
     run_final_reads(&mut task, &case, case.settled_ms()).await;
-    task.has_quiet_phase(&case).then_some(task)
+    task.finish_final_reads(&case).await
 }
 
 /// Retries each of the client's final reads until it succeeds or the recovery time has passed since `start_ms`.

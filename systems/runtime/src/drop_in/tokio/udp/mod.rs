@@ -18,7 +18,7 @@ use simulated::SimulatedSocket;
 /// A UDP socket with the methods of tokio's socket. Outside a simulation, it is a real socket.
 ///
 /// A simulated socket stores its options, but they have no effect. The simulated network has neither broadcast nor
-/// multicast, and the run's log has a warning if a socket uses them.
+/// multicast, so a run that sends such a datagram is inconclusive.
 #[derive(Debug)]
 pub struct UdpSocket(Backend);
 

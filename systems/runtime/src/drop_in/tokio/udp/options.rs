@@ -78,15 +78,15 @@ impl UdpSocket {
         Ok(())
     }
 
-    /// Joins an IPv4 multicast group. A simulated socket only logs a warning.
+    /// Joins an IPv4 multicast group.
     pub fn join_multicast_v4(&self, group: Ipv4Addr, interface: Ipv4Addr) -> io::Result<()> {
-        simulated_or_return!(self.join_multicast_v4(group, interface)).warn_about_groups();
+        simulated_or_return!(self.join_multicast_v4(group, interface));
         Ok(())
     }
 
-    /// Joins an IPv6 multicast group. A simulated socket only logs a warning.
+    /// Joins an IPv6 multicast group.
     pub fn join_multicast_v6(&self, group: &Ipv6Addr, interface: u32) -> io::Result<()> {
-        simulated_or_return!(self.join_multicast_v6(group, interface)).warn_about_groups();
+        simulated_or_return!(self.join_multicast_v6(group, interface));
         Ok(())
     }
 

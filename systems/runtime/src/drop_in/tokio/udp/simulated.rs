@@ -1,10 +1,10 @@
 //! The state of a UDP socket on the simulated network.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
+use std::sync::MutexGuard;
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::sync::{MutexGuard, Once};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use super::options::Options;
 use crate::drop_in::tokio::net::resolve;
 use crate::net::Net;
 use crate::net::datagram::{DatagramSocket, Exchange, host_name};
+use crate::node::process::Process;
 use crate::sync::Mutex;
 
 /// The largest payload of a UDP datagram over IPv4.
@@ -31,7 +32,6 @@ pub(super) struct SimulatedSocket {
     /// The next datagram, if a peek has taken it from the network.
     peeked: Mutex<Option<Datagram>>,
     options: Mutex<Options>,
-    group_warning: Once,
 }
 
 impl SimulatedSocket {
@@ -44,7 +44,6 @@ impl SimulatedSocket {
             sent_count: AtomicU16::default(),
             peeked: Mutex::default(),
             options: Mutex::default(),
-            group_warning: Once::new(),
         })
     }
 
@@ -60,19 +59,16 @@ impl SimulatedSocket {
         *self.peer_address.lock()
     }
 
-    /// Logs that the network lacks broadcast and multicast, once for each socket.
-    pub(super) fn warn_about_groups(&self) {
-        self.group_warning.call_once(|| {
-            tracing::warn!("the simulated network has neither broadcast nor multicast, so such datagrams are lost");
-        });
-    }
-
     pub(super) fn send_to(&self, bytes: &[u8], target: SocketAddr) -> io::Result<usize> {
         if bytes.len() > MAX_PAYLOAD_BYTES {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "the message is too long for a datagram"));
         }
-        if target.ip().is_multicast() || target.ip() == Ipv4Addr::BROADCAST {
-            self.warn_about_groups();
+        // No host has an address that ends in 255.
+        let is_broadcast = matches!(target.ip(), IpAddr::V4(address) if address.octets()[3] == u8::MAX);
+        if (is_broadcast || target.ip().is_multicast())
+            && let Some(monitor) = Process::monitor()
+        {
+            monitor.report_group_datagram();
         }
 
         let exchange = Exchange { number: self.sent_count.fetch_add(1, Ordering::Relaxed), is_answer: false };
