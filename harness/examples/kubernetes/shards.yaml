@@ -36,7 +36,6 @@ spec:
           nodeSelector: { kubernetes.io/os: linux, kubernetes.io/arch: amd64 }
           securityContext:
             runAsNonRoot: true
-            fsGroup: 1000
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: shard

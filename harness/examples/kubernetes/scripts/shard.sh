@@ -4,6 +4,10 @@ set -euo pipefail
 # shellcheck source=SCRIPTDIR/signals.sh
 . "$(dirname "$0")/signals.sh"
 results=${1:?usage: shard.sh RESULTS_DIR}
+if [ ! -w "$results" ]; then
+  echo "User $(id -u) cannot write to $results. Run the Job in volume-owner.yaml." >&2
+  exit 64
+fi
 
 # A CronJob names each Job after its scheduled time, in minutes since 1970. Unlike the clock, that number is the same for
 # every pod and every retry.
