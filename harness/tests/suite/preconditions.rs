@@ -54,6 +54,14 @@ const ROWS: &[Row] = &[
     (Locks, "PUT /CODE", &["Fencing-Token: 1", "If-Match: \"other\""], 412, Kept),
     (Locks, "PUT /CODE", &["Fencing-Token: 1", "If-None-Match: *"], 412, Kept),
     (Locks, "PUT /missing", &["Fencing-Token: 1", "If-Match: *"], 412, Kept),
+    (Locks, "DELETE /CODE", &["Fencing-Token: 1", "If-Match: TAG"], 204, Deleted),
+    (Locks, "DELETE /CODE", &["Fencing-Token: 1", "If-Match: \"other\""], 412, Kept),
+    (Locks, "DELETE /missing", &["Fencing-Token: 1"], 404, Kept),
+    // A write that cannot enforce a token must not ignore it.
+    (Links, "POST /", &["Fencing-Token: 1"], 501, Kept),
+    (Links, "POST /txn", &["Fencing-Token: 1"], 501, Kept),
+    (Links, "POST /locks/CODE", &["Fencing-Token: 1"], 501, Kept),
+    (Links, "DELETE /locks/CODE", &["Fencing-Token: 1"], 501, Kept),
     // A redirect or a failure takes precedence (13.2.1).
     (Links, "GET /CODE", &["If-Match: \"other\""], 302, Kept),
     (Links, "GET /CODE", &["If-None-Match: TAG"], 302, Kept),
@@ -151,6 +159,22 @@ fn a_matching_tag_does_not_excuse_a_stale_token_or_a_failed_condition_of_a_lock(
             for (tag, status) in [("*", 412), (lock.header("etag"), 412), ("\"999\"", 204)] {
                 let response = cluster.request("n1", "DELETE", "/locks/door", &[("if-none-match", tag)], "").await;
                 assert_eq!(response.status, status, "{} with {tag}", system.name);
+            }
+        });
+    }
+}
+
+#[test]
+fn a_delete_checks_and_stores_its_fencing_token() {
+    for system in shortener_systems().filter(|system| system.offers.contains(&Locks)) {
+        run_scenario(system, async |cluster| {
+            for (method, token, status) in
+                [("PUT", "7", 200), ("DELETE", "6", 412), ("DELETE", "9", 204), ("PUT", "8", 412)]
+            {
+                let path = format!("/{}", cluster.create_link("n1", NEW_URL).await.body);
+                let headers = [("fencing-token", token)];
+                let response = cluster.request("n1", method, &path, &headers, &format!("url={NEW_URL}")).await;
+                assert_eq!(response.status, status, "{}: {method} with token {token}", system.name);
             }
         });
     }

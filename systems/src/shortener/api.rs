@@ -60,6 +60,20 @@ impl<S: Send + Sync> FromRequestParts<S> for PathName {
     }
 }
 
+/// Rejects a `Fencing-Token` on a write that cannot enforce it. Otherwise, a former lock holder could still write.
+struct NoFencingToken;
+
+impl<S: Send + Sync> FromRequestParts<S> for NoFencingToken {
+    type Rejection = Unavailable;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<NoFencingToken, Unavailable> {
+        if parts.headers.contains_key(FENCING_TOKEN) {
+            return Err(Unavailable::NotOffered("a fencing token on this request"));
+        }
+        Ok(NoFencingToken)
+    }
+}
+
 #[derive(Deserialize)]
 struct LinkForm {
     url: Option<String>,
@@ -68,6 +82,7 @@ struct LinkForm {
 
 async fn create_link(
     State(links): State<SharedLinks>,
+    _: NoFencingToken,
     preconditions: Preconditions,
     headers: HeaderMap,
     form: Result<Form<LinkForm>, FormRejection>,
@@ -116,15 +131,21 @@ async fn update_link(
                 links.compare_and_set_fenced(&code, token, &expected_url, &url).await?
             }
         };
-        match fenced_result {
-            Ok(FencedWriteResult::Done) => Ok(WriteResult::Done),
-            Ok(FencedWriteResult::Absent) => Ok(WriteResult::Absent),
-            Ok(FencedWriteResult::Stale(newest)) => Err((StatusCode::PRECONDITION_FAILED, newest.to_string()).into()),
-            Err(current_url) => Ok(WriteResult::Refused(current_url)),
-        }
+        reject_stale_token(fenced_result)
     };
     let result = preconditions.write(&code, attempt).await?;
     Ok(write_response(result, StatusCode::PRECONDITION_FAILED, url))
+}
+
+/// Turns a stale token into an error response, whose body is the newest token. An `Err` argument holds the current
+/// target, which was not the expected target.
+fn reject_stale_token(result: Result<FencedWriteResult, Option<String>>) -> Result<WriteResult> {
+    match result {
+        Ok(FencedWriteResult::Done) => Ok(WriteResult::Done),
+        Ok(FencedWriteResult::Absent) => Ok(WriteResult::Absent),
+        Ok(FencedWriteResult::Stale(newest)) => Err((StatusCode::PRECONDITION_FAILED, newest.to_string()).into()),
+        Err(current_url) => Ok(WriteResult::Refused(current_url)),
+    }
 }
 
 /// The maximum number of compare-and-set attempts for one write. Concurrent writes can force a retry.
@@ -195,12 +216,18 @@ async fn delete_link(
     State(links): State<SharedLinks>,
     PathName(code): PathName,
     preconditions: Preconditions,
+    headers: HeaderMap,
 ) -> Result<Response> {
+    let token = headers.get(&FENCING_TOKEN).map(parse_token).transpose().map_err(invalid_request)?;
+
     let attempt = |expected_url: Option<String>| async {
-        Ok(match expected_url {
-            None => links.delete(&code).await?,
-            Some(expected_url) => links.compare_and_delete(&code, &expected_url).await?,
-        })
+        match (token, expected_url) {
+            (None, None) => Ok(links.delete(&code).await?),
+            (None, Some(expected_url)) => Ok(links.compare_and_delete(&code, &expected_url).await?),
+            (Some(token), expected_url) => {
+                reject_stale_token(links.delete_fenced(&code, token, expected_url.as_deref()).await?)
+            }
+        }
     };
     let result = preconditions.write(&code, attempt).await?;
 
@@ -210,6 +237,7 @@ async fn delete_link(
 
 async fn run_transaction(
     State(links): State<SharedLinks>,
+    _: NoFencingToken,
     preconditions: Preconditions,
     body: Result<String, StringRejection>,
 ) -> Result<Response> {
@@ -227,6 +255,7 @@ async fn run_transaction(
 
 async fn acquire_lock(
     State(links): State<SharedLinks>,
+    _: NoFencingToken,
     PathName(name): PathName,
     preconditions: Preconditions,
 ) -> Result<Response> {
@@ -242,6 +271,7 @@ async fn acquire_lock(
 /// Releases a lock. With `If-Match: "<token>"`, the lock is released only if the token belongs to the current holder.
 async fn release_lock(
     State(links): State<SharedLinks>,
+    _: NoFencingToken,
     PathName(name): PathName,
     preconditions: Preconditions,
 ) -> Result<Response> {

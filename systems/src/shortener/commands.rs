@@ -26,6 +26,18 @@ async fn execute_write(executor: &impl CommandExecutor, command: Command) -> Res
     }
 }
 
+/// Executes a write with a fencing token. The inner error is the current target, if the command expected another target.
+async fn execute_fenced(
+    executor: &impl CommandExecutor,
+    command: Command,
+) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+    match executor.execute(command).await? {
+        Outcome::Fenced(write_result) => Ok(Ok(write_result)),
+        Outcome::Written(WriteResult::Refused(current_url)) => Ok(Err(current_url)),
+        outcome => Err(unexpected_outcome(&outcome)),
+    }
+}
+
 /// Returns the error for an outcome of the wrong type. The cause is a node that runs another version, or a command
 /// whose session had ended. The command may have taken effect.
 pub(crate) fn unexpected_outcome(outcome: &Outcome) -> Unavailable {
@@ -114,10 +126,19 @@ impl<E: CommandExecutor> Links for E {
         new_url: &str,
     ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
         let then = Box::new(Command::RetargetFenced { code: code.into(), token, url: new_url.into() });
-        match self.execute(Command::IfTarget { code: code.into(), expected: expected_url.into(), then }).await? {
-            Outcome::Fenced(write_result) => Ok(Ok(write_result)),
-            Outcome::Written(WriteResult::Refused(current_url)) => Ok(Err(current_url)),
-            outcome => Err(unexpected_outcome(&outcome)),
+        execute_fenced(self, Command::IfTarget { code: code.into(), expected: expected_url.into(), then }).await
+    }
+
+    async fn delete_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        expected_url: Option<&str>,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+        let mut command = Command::DeleteFenced { code: code.into(), token };
+        if let Some(expected_url) = expected_url {
+            command = Command::IfTarget { code: code.into(), expected: expected_url.into(), then: Box::new(command) };
         }
+        execute_fenced(self, command).await
     }
 }

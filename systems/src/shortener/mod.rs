@@ -220,6 +220,17 @@ pub trait Links: Send + Sync + 'static {
     ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
         unsupported("a fencing token with a precondition")
     }
+
+    /// Deletes an existing link, unless an earlier write used a newer fencing token. If `old` is given, it must be the
+    /// current target. The results are those of [`Links::compare_and_set_fenced`].
+    async fn delete_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        old: Option<&str>,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+        unsupported("a fencing token")
+    }
 }
 
 /// Reads the target of a link from a store that has no operation for it.

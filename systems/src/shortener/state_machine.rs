@@ -68,6 +68,10 @@ pub(crate) enum Command {
         expected: String,
         then: Box<Command>,
     },
+    DeleteFenced {
+        code: String,
+        token: u64,
+    },
 }
 
 impl Command {
@@ -81,6 +85,7 @@ impl Command {
             | Command::Follow { code }
             | Command::Look { code }
             | Command::RetargetFenced { code, .. }
+            | Command::DeleteFenced { code, .. }
             | Command::Delete { code } => code,
             Command::Claim { alias, .. } => alias,
             Command::Lock { name } | Command::Unlock { name, .. } => name,
@@ -305,7 +310,8 @@ impl StateMachine {
             Command::Look { code } => Outcome::Target(self.target(code)),
             Command::Delete { code } => Outcome::Written(done_or_absent(self.links.remove(code).is_some())),
             Command::Transact(micro_operations) => Outcome::Transaction(self.transact(micro_operations)),
-            Command::RetargetFenced { code, token, url } => Outcome::Fenced(self.retarget_fenced(code, *token, url)),
+            Command::RetargetFenced { code, token, url } => Outcome::Fenced(self.write_fenced(code, *token, Some(url))),
+            Command::DeleteFenced { code, token } => Outcome::Fenced(self.write_fenced(code, *token, None)),
             Command::Lock { name } => Outcome::Lock(self.lock(name)),
             Command::Unlock { name, token } => Outcome::Written(self.unlock(name, *token)),
             Command::IfTarget { code, expected, then } => match self.target(code) {
@@ -344,14 +350,18 @@ impl StateMachine {
         }
     }
 
-    fn retarget_fenced(&mut self, code: &str, token: u64, url: &str) -> FencedWriteResult {
+    /// Changes the target of a link, or deletes the link if `url` is `None`.
+    fn write_fenced(&mut self, code: &str, token: u64, url: Option<&str>) -> FencedWriteResult {
         let Some(link) = self.links.get_mut(code) else { return FencedWriteResult::Absent };
         let newest_token = self.fencing_tokens.entry(code.to_owned()).or_default();
         if *newest_token > token {
             return FencedWriteResult::Stale(*newest_token);
         }
         *newest_token = token;
-        url.clone_into(&mut link.url);
+        match url {
+            Some(url) => url.clone_into(&mut link.url),
+            None => drop(self.links.remove(code)),
+        }
         FencedWriteResult::Done
     }
 

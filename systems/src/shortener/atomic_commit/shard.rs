@@ -341,6 +341,7 @@ fn required_locks(command: &Command) -> Vec<(&str, LockMode)> {
         | Command::Claim { alias: code, .. }
         | Command::Retarget { code, .. }
         | Command::CompareAndSet { code, .. }
+        | Command::DeleteFenced { code, .. }
         | Command::IfTarget { code, .. }
         | Command::RetargetFenced { code, .. }
         | Command::Delete { code } => vec![(code, LockMode::Exclusive)],

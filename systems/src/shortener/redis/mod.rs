@@ -138,7 +138,10 @@ impl Links for RedisLinks {
     }
 
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
-        Ok(self.write_fenced(code, token, None, url).await?.expect("a write that expects no target cannot mismatch"))
+        Ok(self
+            .write_fenced(code, token, None, Some(url))
+            .await?
+            .expect("a write that expects no target cannot mismatch"))
     }
 
     async fn compare_and_set_fenced(
@@ -148,7 +151,16 @@ impl Links for RedisLinks {
         expected_url: &str,
         new_url: &str,
     ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
-        self.write_fenced(code, token, Some(expected_url), new_url).await
+        self.write_fenced(code, token, Some(expected_url), Some(new_url)).await
+    }
+
+    async fn delete_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        expected_url: Option<&str>,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+        self.write_fenced(code, token, expected_url, None).await
     }
 }
 
@@ -186,15 +198,22 @@ impl RedisLinks {
         Err(contention_error(code, self.max_attempts))
     }
 
-    /// Like [`Links::compare_and_set_fenced`], but the comparison is optional.
+    /// Like [`Links::compare_and_set_fenced`], but the comparison is optional. Deletes the link if `url` is `None`.
     async fn write_fenced(
         &self,
         code: &str,
         token: u64,
         expected_url: Option<&str>,
-        url: &str,
+        url: Option<&str>,
     ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
         let keys = [&link_key(code), &token_key(code)];
+        let mut transaction = pipe();
+        match url {
+            Some(url) => transaction.set(keys[0], url).ignore(),
+            None => transaction.del(&[link_key(code), redirects_key(code)]).ignore(),
+        };
+        transaction.set(keys[1], token).ignore().atomic();
+
         let mut connection = self.pool.acquire().await?;
         for _ in 0..self.max_attempts {
             let (target, newest_token): (Option<String>, Option<u64>) =
@@ -209,9 +228,7 @@ impl RedisLinks {
                 unwatch(connection).await?;
                 return Ok(rejection);
             }
-            let set_reply: Option<()> = connection
-                .run_pipeline(pipe().atomic().set(keys[0], url).ignore().set(keys[1], token).ignore())
-                .await?;
+            let set_reply: Option<()> = connection.run_pipeline(&transaction).await?;
             if set_reply.is_some() {
                 connection.release();
                 return Ok(Ok(FencedWriteResult::Done));

@@ -30,16 +30,9 @@ pub(super) async fn evaluate(command: &Command, txn_context: &mut TxnContext) ->
             Outcome::Written(WriteResult::Done)
         }
         Command::RetargetFenced { code, token, url } => {
-            let link = txn_context.read_for_update(code).await?;
-            Outcome::Fenced(match link.url {
-                None => FencedWriteResult::Absent,
-                Some(_) if link.fence > *token => FencedWriteResult::Stale(link.fence),
-                Some(_) => {
-                    set_target(txn_context, code, Link { fence: *token, ..link }, url);
-                    FencedWriteResult::Done
-                }
-            })
+            Outcome::Fenced(write_fenced(txn_context, code, *token, Some(url.clone())).await?)
         }
+        Command::DeleteFenced { code, token } => Outcome::Fenced(write_fenced(txn_context, code, *token, None).await?),
         Command::Lock { name } => {
             let ClientLock { last_token, is_held } = txn_context.read_client_lock_for_update(name).await?;
             if is_held {
@@ -75,6 +68,24 @@ pub(super) async fn evaluate(command: &Command, txn_context: &mut TxnContext) ->
 fn set_target(txn_context: &mut TxnContext, code: &str, link: Link, url: &str) -> WriteResult {
     txn_context.write(Write::Link(code.to_owned(), Link { url: Some(url.to_owned()), ..link }));
     WriteResult::Done
+}
+
+/// Changes the target of a link, or deletes the link if `url` is `None`, unless `token` is stale.
+async fn write_fenced(
+    txn_context: &mut TxnContext,
+    code: &str,
+    token: u64,
+    url: Option<String>,
+) -> Result<FencedWriteResult, TxnAbort> {
+    let link = txn_context.read_for_update(code).await?;
+    Ok(match link.url {
+        None => FencedWriteResult::Absent,
+        Some(_) if link.fence > token => FencedWriteResult::Stale(link.fence),
+        Some(_) => {
+            txn_context.write(Write::Link(code.to_owned(), Link { url, fence: token, ..link }));
+            FencedWriteResult::Done
+        }
+    })
 }
 
 /// Runs a client transaction. Reads all links first, and takes write locks on the links that will be written, so that
