@@ -61,16 +61,22 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     if !git(&["status", "--porcelain", "--untracked-files=no"])?.stdout.is_empty() {
         return Err(CliError::usage("the working tree has uncommitted changes; commit or stash them before bisecting"));
     }
+    if git(&["bisect", "log"])?.status.success() {
+        return Err(CliError::usage("a bisection is in progress; end it with `git bisect reset`"));
+    }
     let netsplit_exe = std::env::current_exe().map_err(CliError::internal)?;
     // Copy the capsule out of the repository, because earlier commits may not contain it.
     let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
     let capsule_copy = temp_dir.path().join("bug.json");
     save_regression_test(&path, &capsule_copy, registry)?;
     interrupt::install_handlers("restoring the original checkout");
-    git_stdout(&["bisect", "start"])?;
+    let original_checkout = git_stdout(&["symbolic-ref", "--short", "HEAD"]).or_else(|_| resolve_commit("HEAD"))?;
+    // The checkouts of `git bisect` would overwrite and then delete an ignored file that an old commit tracks.
+    git_stdout(&["bisect", "start", "--no-checkout"])?;
     let tester = Tester { netsplit_exe, test_file: capsule_copy, build_command: &arguments.build };
     let conclusion = search(&tester, &good_commit, &bad_commit);
     git_stdout(&["bisect", "reset"])?;
+    check_out(&original_checkout)?;
     if interrupt::stop_requested() {
         return Err(CliError::interrupted("interrupted; the original checkout was restored".into()));
     }
@@ -126,11 +132,12 @@ struct Tester<'a> {
 
 impl Tester<'_> {
     fn test(&self, commit: &str) -> Result<Mark> {
-        git_stdout(&["checkout", "--quiet", "--detach", commit])?;
         let exit_code =
             |command: &mut Command| command.stdin(Stdio::null()).stdout(Stdio::null()).status().ok()?.code();
         let mut mark = Mark::Skip;
-        if exit_code(Command::new("sh").args(["-c", self.build_command])) == Some(0) {
+        if let Err(error) = check_out(commit) {
+            print_important(&error.message);
+        } else if exit_code(Command::new("sh").args(["-c", self.build_command])) == Some(0) {
             mark = match exit_code(Command::new(&self.netsplit_exe).arg("replay").arg(&self.test_file).arg("--quiet")) {
                 Some(0) => Mark::Good,
                 Some(1) => Mark::Bad,
@@ -181,9 +188,9 @@ fn search(tester: &Tester<'_>, good_commit: &str, bad_commit: &str) -> Result<Co
             }
             break;
         }
-        let commit = resolve_commit("HEAD")?;
+        let commit = resolve_commit("BISECT_HEAD")?;
         let mark = tester.test(&commit)?;
-        step = git(&["bisect", mark.name()])?;
+        step = git(&["bisect", mark.name(), &commit])?;
         if mark == Mark::Good {
             has_seen_good = true;
             good_commits.push(commit);
@@ -244,6 +251,11 @@ fn last_good_commit(path: &Path) -> Option<String> {
     let is_run_dir = |dir: &String| dir.ends_with(&format!("/{finding_dir_name}"));
     let finding = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?;
     next_steps::last_good_commit(finding, &outcome).map(str::to_owned)
+}
+
+/// Checks out a branch or a commit. Fails if that would overwrite a file that Git does not track, such as `.env`.
+fn check_out(revision: &str) -> Result<()> {
+    git_stdout(&["checkout", "--quiet", "--no-overwrite-ignore", revision, "--"]).map(drop)
 }
 
 /// Resolves a revision name to a full commit hash.
