@@ -172,6 +172,29 @@ fn a_run_that_needs_broadcast_or_multicast_is_undecided() {
 }
 
 #[test]
+fn a_burst_of_datagrams_arrives_completely() {
+    const BURST_SIZE: usize = 5000;
+
+    async fn exchange(peer: Arc<str>) -> std::io::Result<()> {
+        let socket = UdpSocket::bind("0.0.0.0:9").await?;
+        for _ in 0..BURST_SIZE {
+            socket.send_to(b"ping", (&peer, 9)).await?;
+        }
+        for _ in 0..BURST_SIZE {
+            socket.recv(&mut []).await?;
+        }
+        tracing::warn!("complete");
+        Ok(())
+    }
+
+    let trial = run(PAUSE, |node| {
+        tokio::spawn(exchange(node.peers[0].clone()));
+        Box::pin(pending())
+    });
+    assert_eq!(warnings(&trial, "n1"), ["complete"]);
+}
+
+#[test]
 fn a_connected_udp_socket_truncates_datagrams_and_ignores_other_senders() {
     async fn exchange(peer: Arc<str>) -> std::io::Result<()> {
         let socket = UdpSocket::bind("0.0.0.0:9").await?;

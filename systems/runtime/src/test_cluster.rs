@@ -57,7 +57,7 @@ impl Cluster {
             .max_message_latency(Duration::from_millis(5))
             .simulation_duration(Duration::from_mins(10))
             .tcp_capacity(4096)
-            .udp_capacity(4096)
+            .udp_capacity(crate::net::datagram::QUEUE_CAPACITY)
             .build();
         let (links, monitor) = (LinkConditions::without_faults(1).with_kernels(), InvariantMonitor::default());
         let mut cluster = Cluster { sim, links, pause_gates: BTreeMap::new(), disks: BTreeMap::new() };

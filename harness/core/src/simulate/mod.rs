@@ -184,7 +184,7 @@ fn build_sim(plan: &Plan) -> Sim<'static> {
         .min_message_latency(tick)
         .max_message_latency(tick)
         .tcp_capacity(4096)
-        .udp_capacity(4096)
+        .udp_capacity(netsplit_runtime::net::datagram::QUEUE_CAPACITY)
         .build()
 }
 
