@@ -14,6 +14,7 @@ mod debugging;
 mod durability;
 mod evidence;
 mod faults;
+mod gaps;
 mod gdb;
 mod guesses;
 mod hostile_output;

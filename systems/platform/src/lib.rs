@@ -4,6 +4,7 @@
 
 mod detect;
 pub mod error;
+mod gap;
 mod spawn_lock;
 pub mod tcp_timers;
 
@@ -11,6 +12,7 @@ use std::net::Ipv4Addr;
 
 pub use detect::{Emulator, Platform};
 pub use error::Error;
+pub use gap::{Gap, GapKind};
 pub use spawn_lock::{between_runs, block_spawns};
 
 /// The path at which programs see their project directory, wherever that is on the host.

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::{
-    DiskFault, DiskUse, End, Engine, Error, Event, InitialEntry, Machine, NodeId, Program, RealTime, Refusal, Timeouts,
+    DiskFault, DiskUse, End, Engine, Error, Event, Gap, GapKind, InitialEntry, Machine, NodeId, Program, RealTime,
+    Refusal, Timeouts,
 };
 
 /// A cluster of programs that runs either in virtual time or in real time.
@@ -92,7 +93,7 @@ impl Cluster {
         take_failed_lookup(&mut Cluster, node: NodeId) -> bool = false;
         set_address(&mut Cluster, node: NodeId, address: std::net::Ipv4Addr) = ();
         restore_disk(&mut Cluster, node: NodeId, archive: &[u8]) -> Result<(), Error> = Ok(());
-        sync_disk(&mut Cluster, node: NodeId) = ();
+        sync_disk(&mut Cluster, node: NodeId) -> Result<(), Error> = Ok(());
         stall_file_operations(&mut Cluster, node: NodeId, is_enabled: bool) = ();
         reset_container(&mut Cluster, node: NodeId, tmpfs: &[PathBuf], mount_points: &[PathBuf])
             -> Result<(), Error> = Ok(());
@@ -108,6 +109,9 @@ impl Cluster {
         is_open(&Cluster, end: End) -> bool = true;
         timers_set(&Cluster) -> BTreeMap<Duration, u64> = BTreeMap::new();
         files_read(&Cluster) -> Vec<PathBuf> = Vec::new();
+        add_volume_copy(&mut Cluster, node: NodeId, volume: u32, path: &Path) = ();
+        record_gap(&mut Cluster, node: NodeId, kind: GapKind, subject: String) = ();
+        gaps(&Cluster, since: Duration) -> Result<Vec<Gap>, Error> = Ok(Vec::new());
         /// The timeouts are then unknown, so this returns the default.
         timeouts(&Self, end: End) -> Timeouts = Timeouts::default();
         /// Power loss is then not supported, so this returns `false`.

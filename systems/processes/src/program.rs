@@ -162,7 +162,8 @@ pub enum InitialEntry {
     /// A symbolic link to this absolute path, which replaces any existing entry. A directory that the node cannot do
     /// without, such as `/usr/bin`, instead gets a link to each entry of the target directory.
     Link(PathBuf),
-    /// A link to a directory that all nodes with this volume share. Storage faults do not affect the directory.
+    /// A link to a directory that all nodes with this volume share. The only storage fault that affects the
+    /// directory is a power loss.
     SharedVolume {
         /// The name of the volume, which must be a valid file name.
         name: String,

@@ -65,7 +65,8 @@ use crate::plan::case::Case;
 use crate::recording::{Recording, StuckNode, digest};
 
 /// The pseudo-checker name that replaces all checker results when the test is misconfigured.
-const SETUP_CHECKER: &str = "test-setup";
+#[doc(hidden)]
+pub const SETUP_CHECKER: &str = "test-setup";
 
 /// The overall verdict of a run, ordered from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

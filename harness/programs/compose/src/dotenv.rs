@@ -44,6 +44,18 @@ pub(crate) fn read(
     }
 }
 
+/// Returns the variables of the env file at `path`, as far as it can be read.
+pub fn read_env_file(path: &Path) -> Variables {
+    let mut variables = Variables::new();
+    // Other programs accept lines that Docker Compose rejects.
+    if read(path, &Location::of_file(path), &|_| None, &mut variables, &mut Session::default()).is_err()
+        && let Ok(text) = Session::default().read_file(path, &Location::of_file(path))
+    {
+        parse_raw(&text, &|_| None, &mut variables);
+    }
+    variables
+}
+
 /// Adds the variables of a file with `format: raw`, in which quotes and dollar signs have no special meaning.
 pub(crate) fn parse_raw(text: &str, lookup: Lookup<'_>, variables: &mut Variables) {
     for line in text.lines().map(str::trim_start).filter(|line| !line.is_empty() && !line.starts_with('#')) {

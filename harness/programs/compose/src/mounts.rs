@@ -9,9 +9,6 @@ use crate::paths::{join, join_in_container, strip_directory};
 const SYSTEM_DIRECTORIES: &str = "/ /bin /etc /home /lib /opt /run /sbin /tmp /usr /usr/bin /usr/lib /usr/local \
     /usr/local/bin /usr/local/lib /usr/local/sbin /usr/sbin /usr/share /var /var/lib";
 
-/// The maximum number of entries that are read from one directory.
-const MAX_DIRECTORY_ENTRIES: usize = 4096;
-
 /// The maximum number of directory levels at which two directories are merged.
 const MAX_MERGE_DEPTH: usize = 4;
 
@@ -113,7 +110,7 @@ pub(crate) fn is_system_directory(path: &str) -> bool {
 
 /// Returns the sorted names in a directory. The result is empty if the directory cannot be read.
 pub(crate) fn list_directory(directory: &Path) -> Vec<String> {
-    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten().take(MAX_DIRECTORY_ENTRIES);
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let mut names: Vec<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
     names.sort_unstable();
     names

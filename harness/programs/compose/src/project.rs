@@ -11,7 +11,7 @@ use crate::session::Session;
 use crate::{Diagnostic, Location, Result, Service, Variables, scalars};
 
 /// Distinguishes the name of an entry in `secrets` from the name of a variable.
-pub const SECRET_PREFIX: &str = "the secret ";
+const SECRET_PREFIX: &str = "the secret ";
 
 /// The maximum number of services in a project, including inactive services.
 const MAX_SERVICES: usize = 512;

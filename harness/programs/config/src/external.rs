@@ -11,13 +11,11 @@ use sha2::{Digest, Sha256};
 
 use crate::ProgramCluster;
 use crate::plugin::program_support;
+pub use crate::secret_names::{names_password, names_secret};
 use crate::untrusted::shell_quote;
 
 /// A shorter value, such as `1` or `debug`, occurs inside unrelated strings by chance.
 pub const MIN_DISTINCTIVE_CHARS: usize = 8;
-
-/// The parts of a name that mark its value as a secret, however short it is.
-const SECRET_WORDS: [&str; 6] = ["PASS", "SECRET", "TOKEN", "KEY", "_PW", "AUTH"];
 
 /// The names of the sources of each string, keyed by the JSON pointer of the string in a serialized config.
 pub(crate) type Sources = BTreeMap<String, BTreeSet<String>>;
@@ -26,22 +24,14 @@ fn placeholder(names: &BTreeSet<String>) -> String {
     format!("<from {}>", names.iter().map(String::as_str).collect::<Vec<_>>().join(", "))
 }
 
-/// Returns whether the name of a value suggests that it is a secret.
-pub fn names_secret(name: &str) -> bool {
-    SECRET_WORDS.iter().any(|word| name.to_uppercase().contains(word))
+/// Returns whether the string `text` at `pointer` uses `value` as a password, whatever the name of its source is.
+fn uses_as_password(pointer: &str, text: &str, value: &str) -> bool {
+    let key = pointer.rsplit('/').next().unwrap_or_default();
+    text == value && names_password(key) || text.contains(&format!(":{value}@"))
 }
 
-/// Unlike [`names_secret`], this must not match an ordinary setting, such as `CACHE_KEY` or `TOKEN_TTL`.
-pub fn names_password(name: &str) -> bool {
-    let name = name.to_uppercase();
-    ["PASSWORD", "_PASS", "_PW", "SECRET", "TOKEN", "SECRET_KEY"]
-        .iter()
-        .any(|ending| name.trim_end_matches("_FILE").ends_with(ending))
-        || name.contains(" PASSWORD ")
-}
-
-/// Returns whether the string `text` at `pointer` may hold the `value` of the source `name`.
-fn holds_value(pointer: &str, text: &str, name: &str, value: &str) -> bool {
+/// Returns whether the string `text` at `pointer` may hold an external `value`.
+fn holds_value(pointer: &str, text: &str, value: &str, is_secret: bool) -> bool {
     let is_setting = match pointer.split('/').collect::<Vec<_>>()[1..] {
         [.., "password"]
         | ["application", "services", _, "environment" | "files", _]
@@ -50,7 +40,7 @@ fn holds_value(pointer: &str, text: &str, name: &str, value: &str) -> bool {
         _ => return false,
     };
     let occurs = |part: &str| {
-        let is_distinctive = part.len() >= MIN_DISTINCTIVE_CHARS || part.len() > 2 && names_secret(name);
+        let is_distinctive = part.len() >= MIN_DISTINCTIVE_CHARS || part.len() > 2 && is_secret;
         is_distinctive && (text.contains(part) || text.contains(&shell_quote(part)))
     };
     // A command is split into words after its variables have been substituted.
@@ -85,8 +75,17 @@ impl ProgramCluster {
     /// Records which strings contain one of `values`. Each value comes with the name of its source.
     #[doc(hidden)]
     pub fn mark_external_values(&mut self, values: &BTreeSet<(String, String)>) {
-        visit_strings(&self.to_json(), "", &mut |pointer, text| {
-            let sources = values.iter().filter(|(name, value)| holds_value(pointer, text, name, value));
+        let json = self.to_json();
+        let mut secret_names: BTreeSet<&String> =
+            values.iter().map(|(name, _)| name).filter(|name| names_secret(name)).collect();
+        visit_strings(&json, "", &mut |pointer, text| {
+            let passwords = values.iter().filter(|(_, value)| uses_as_password(pointer, text, value));
+            secret_names.extend(passwords.map(|(name, _)| name));
+        });
+
+        visit_strings(&json, "", &mut |pointer, text| {
+            let sources =
+                values.iter().filter(|(name, value)| holds_value(pointer, text, value, secret_names.contains(name)));
             let names: BTreeSet<String> = sources.map(|(name, _)| name.clone()).collect();
             if !names.is_empty() {
                 self.application.external.insert(pointer.to_owned(), names);
@@ -143,6 +142,16 @@ impl ProgramCluster {
             Some((names.first()?.clone(), json.pointer(pointer)?.as_str()?.to_owned()))
         };
         self.application.external.iter().filter_map(to_pair).collect()
+    }
+
+    /// Returns each string that contains an external value, after its own key, such as the name of its variable.
+    #[doc(hidden)]
+    pub fn external_settings(&self) -> Vec<(String, String)> {
+        let json = self.to_json();
+        let to_pair = |pointer: &String| {
+            Some((pointer.rsplit('/').next()?.to_owned(), json.pointer(pointer)?.as_str()?.to_owned()))
+        };
+        self.application.external.keys().filter_map(to_pair).collect()
     }
 
     /// Returns the names of the sources whose values have not been restored.
@@ -206,6 +215,5 @@ mod tests {
         assert_eq!(stored.missing_external_values(), ["ARGS", "DB_PASSWORD", "DEBUG", "PHRASE"].into());
         assert_eq!(cluster.external_checksums().values().map(String::len).collect::<Vec<_>>(), [4; 3]);
         assert!(cluster.missing_external_values().is_empty());
-        assert_eq!(["CACHE_KEY", "TOKEN_TTL", "DB_PASSWORD_FILE"].map(names_password), [false, false, true]);
     }
 }

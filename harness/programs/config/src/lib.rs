@@ -34,6 +34,7 @@ pub mod placeholders;
 pub mod plugin;
 pub mod request;
 pub mod request_config;
+mod secret_names;
 mod string_or_list;
 pub mod template;
 pub mod words;

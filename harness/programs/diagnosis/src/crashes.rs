@@ -39,7 +39,7 @@ const CRASH_MARKERS: &[&str] = &[
 ];
 
 /// The maximum time between a stack trace and the exit. An older trace belongs to an error that the program survived.
-const EXIT_WINDOW: Duration = Duration::from_millis(100);
+pub const EXIT_WINDOW: Duration = Duration::from_millis(100);
 
 /// Returns the first crash of each node.
 pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {

@@ -8,6 +8,7 @@
 //! | `misconfiguration`, `link_requests`, `dead_requests`, `actions`, [`activity`], [`guesses`] | Does the test work as its author intended? |
 //! | [`crashes`], `crash_loops`, [`exits`], [`server_errors`], `node_errors` | Did a program fail? |
 //! | `disturbances` | Does a fault excuse that? |
+//! | `gaps` | Could the simulation itself have decided the verdict? |
 //! | [`checks`], [`monotonic`], `observed_updates` | Did the rules hold? |
 //! | [`recovery`], `required_availability` | Did the system work during and after the faults? |
 //! | [`violation_time`], [`stack_trace`], [`debug_options`] | Where should the user look? |
@@ -24,6 +25,7 @@ pub mod debug_options;
 mod disturbances;
 pub mod exit_status;
 pub mod exits;
+mod gaps;
 pub mod guesses;
 mod link_requests;
 pub mod logins;

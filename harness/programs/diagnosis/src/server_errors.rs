@@ -9,6 +9,7 @@ use std::time::Duration;
 use netsplit_checker::specification::{find_unanswered_request, request_name};
 use netsplit_checker::{Event, Evidence, Kind, Operation, Verdict};
 use netsplit_core::config::application::actions::{CLIENT_SETUP, SETUP};
+use netsplit_core::judge::precedence::Detection;
 use netsplit_core::judge::{CheckerResult, unanswered};
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::error_kinds::ErrorKind;
@@ -19,6 +20,7 @@ use netsplit_runtime::system::Offer;
 
 use crate::actions::{ActionOutcomes, MAX_DESCRIPTION_CHARS};
 use crate::disturbances::Disturbances;
+use crate::gaps;
 use crate::stack_trace::{LOG_DELAY, StackTrace, looks_like_error};
 
 /// The anomaly name of this finding.
@@ -124,10 +126,13 @@ pub(super) fn check<'r>(
     recording: &Recording,
     operations: &[Operation<'r>],
     actions: Option<&ActionOutcomes<'r>>,
-) -> Option<CheckerResult> {
+) -> Option<Detection> {
     let mut errors = find_unexplained(case, recording, operations, actions);
     errors.retain(|error| error.is_violation(case));
-    let first = errors.first()?;
+    let explain = |error: &ServerError<'_>| {
+        gaps::explain_failed_request(case, recording, &(error.invocation.time..=error.completion.time))
+    };
+    let Some(first) = errors.iter().find(|error| explain(error).is_none()) else { return explain(errors.first()?) };
     let logged_error = find_logged_error(&case.nodes, &recording.log, first.invocation.time, first.completion.time);
     let noun = if actions.is_some() { "action" } else { "request" };
     let others = match errors.len() - 1 {
@@ -150,7 +155,8 @@ pub(super) fn check<'r>(
         )],
         ..Evidence::default()
     };
-    Some(CheckerResult { checker: unanswered::CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
+    let verdict = Verdict::Invalid(vec![evidence]);
+    Some(Detection::Result(CheckerResult { checker: unanswered::CHECKER_NAME.into(), verdict }))
 }
 
 /// Returns a sentence, preceded by a period, with an error that a node logged during the request.

@@ -107,7 +107,6 @@ impl Sources for ProgramSources<'_> {
             Source::IdleFaults if case.nemesis == APPLICATION.name || drills::find(&case.nemesis).is_some() => {
                 Vec::new()
             }
-            Source::IdleFaults if !self.settings.requires_effective_fault => Vec::new(),
             Source::FailingActions => doubts(match actions {
                 Some(actions) => actions.inconclusive_reason(),
                 None if self.settings.diagnoses_config => find_dead_request(&self.common.main_phase.operations),

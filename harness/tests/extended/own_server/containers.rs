@@ -49,7 +49,7 @@ fn the_first_action_addresses_the_application_even_if_it_cannot_run_yet() {
     for (keys, url, message) in [
         ("image: shop, ports: ['222:22', '81:3000']", "localhost:81", "check out its source"),
         ("image: shop, command: sh -c 'serve --port 90'", "web:90", "are not available"),
-        ("image: debian, command: sh, expose: [91], scale: 2, volumes: ['.:/app']", "web:91", "not shared"),
+        ("image: debian, command: sh, expose: [91], scale: 2, volumes: ['./data:/tmp']", "web:91", "not shared"),
     ] {
         let others = "db: { image: redis }, mail: { image: axllent/mailpit, ports: ['8025:8025'] }";
         let project = Project::new("")

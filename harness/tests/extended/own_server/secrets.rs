@@ -40,6 +40,19 @@ fn a_secret_that_a_program_prints_or_sends_is_masked_and_the_run_still_replays()
 }
 
 #[test]
+fn short_secrets_are_masked_whatever_supplies_them() {
+    let compose = "services: { api: { image: python, command: sh -c 'env; cat .env; exit 1', ports: ['80:80'],
+        env_file: api.env, environment: { DB_URL: 'db://app:${DB}@db' } } }";
+    let project = Project::new("compose = '.'\nactions.a.get = 'http://api/'")
+        .with_file("compose.yaml", compose)
+        .with_file(".env", "DB=madeup\nsmtpPwd=unreal")
+        .with_file("api.env", "DB_PASSWORD_1=dummy\nDEBUG=true");
+    let output = run_expecting_exit(70, &mut project.run_command("")).combined_output();
+    assert!(["madeup", "unreal", "dummy"].iter().all(|secret| !output.contains(secret)), "{output}");
+    assert!(output.contains("DB_PASSWORD_1=*****") && output.contains("DEBUG=true"), "{output}");
+}
+
+#[test]
 fn a_secret_in_a_startup_error_is_masked() {
     let project = leaking_project("exit");
     let output = run_expecting_exit(70, &mut project.run_command("")).combined_output();

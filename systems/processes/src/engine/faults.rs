@@ -9,6 +9,7 @@ impl Engine {
     /// Kills every process on a node with `SIGKILL`. The node's files are unchanged, and its connections break.
     pub fn kill(&mut self, node: NodeId) -> Result<(), Error> {
         self.nodes[node.0].execs.record_node_kill();
+        self.find_untracked_mappings(node);
         self.kill_all(|process| process.node == node)?;
         self.events.discard_exits(node);
         Ok(())

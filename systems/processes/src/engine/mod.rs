@@ -40,6 +40,7 @@
 //! | Interpreter scripts | `scripts` |
 //! | Process IDs, process groups and waiting for children | `identity`, `children` |
 //! | Independence of the host's limits, CPU and checkout | `portable` |
+//! | Differences from a real deployment that can change a verdict | `gaps` |
 //! | Crashes, core dumps and gdb | `debugging` |
 //! | System V IPC | `ipc` |
 //! | Logging the system calls of a node | `strace` |
@@ -76,6 +77,7 @@ mod faults;
 mod fd_table;
 mod files;
 mod futex;
+mod gaps;
 mod host_files;
 mod identity;
 mod instructions;
@@ -167,7 +169,7 @@ use crate::engine::wait_queues::WaitQueues;
 use crate::engine::watchdog::Watchdog;
 #[cfg(doc)]
 use crate::event::Event;
-use crate::{Bounds, Error, Machine, NodeId};
+use crate::{Bounds, Error, Gap, Machine, NodeId};
 
 /// A cluster of real programs that the caller steps through virtual time.
 ///
@@ -218,6 +220,7 @@ pub struct Engine {
     debugging: debugging::Debugging,
     vdso: Vdso,
     events: EventLog,
+    gaps: Vec<Gap>,
     output_counters: OutputCounters,
     captured_file: Option<CapturedFile>,
     syscall_logs: strace::SyscallLogs,
@@ -255,6 +258,7 @@ impl Engine {
             debugging: debugging::Debugging::default(),
             vdso: Vdso::default(),
             events: EventLog::default(),
+            gaps: Vec::new(),
             output_counters: OutputCounters::default(),
             captured_file: None,
             syscall_logs: strace::SyscallLogs::default(),

@@ -16,7 +16,7 @@ use crate::engine::interleave::Interleaving;
 use crate::engine::ipc::Ipc;
 use crate::engine::sockets::unix::UnixNames;
 use crate::engine::stdio::StdioPipes;
-use crate::engine::vfs::FileSystem;
+use crate::engine::vfs::{FileSystem, VolumeCopy};
 
 /// A simulated machine. It outlives the processes that run on it.
 #[derive(Debug)]
@@ -26,6 +26,7 @@ pub(crate) struct Node {
     pub(crate) aliases: Vec<String>,
     pub(crate) dir: PathBuf,
     pub(crate) files: FileSystem,
+    pub(crate) volume_copies: Vec<VolumeCopy>,
     pub(crate) unix_names: UnixNames,
     pub(crate) clock: Clock,
     pub(crate) disk: Disk,
@@ -80,6 +81,7 @@ impl Node {
             aliases: Vec::new(),
             dir,
             files,
+            volume_copies: Vec::new(),
             unix_names: UnixNames::default(),
             clock,
             disk: Disk::default(),

@@ -142,6 +142,7 @@ impl Engine {
         path: &[u8],
     ) -> Result<ResolvedPath, Errno> {
         let file = self.resolve(call, argument.dirfd, path, argument.final_link)?;
+        self.record_volume_use(call, &file, argument.access);
         if self.hide_output(call.node, &file) {
             return self.resolve(call, argument.dirfd, path, argument.final_link);
         }

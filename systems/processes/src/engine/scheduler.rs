@@ -16,6 +16,7 @@ impl Engine {
     /// Runs the programs until all threads are blocked, and returns the resulting events in order.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
         let _spawn_guard = block_spawns();
+        self.write_back_mapped_files()?;
         let tsc_guard = TscGuard::new();
         loop {
             if self.signals.has_marked_processes() {

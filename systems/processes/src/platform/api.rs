@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::{
-    Bounds, CapturedWrite, DiskFault, DiskUse, End, Error, Event, ExecId, ExecOutcome, InitialEntry, InputFile,
-    Machine, NodeId, Platform, Program, Refusal, Timeouts,
+    Bounds, CapturedWrite, DiskFault, DiskUse, End, Error, Event, ExecId, ExecOutcome, Gap, GapKind, InitialEntry,
+    InputFile, Machine, NodeId, Platform, Program, Refusal, Timeouts,
 };
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -267,7 +267,7 @@ impl Engine {
         /// Sets the fault that affects a node's disk from now on.
         fn set_disk_fault(&mut Engine, node: NodeId, fault: DiskFault);
         /// Makes all writes to a node's disk durable.
-        fn sync_disk(&mut Engine, node: NodeId);
+        fn sync_disk(&mut Engine, node: NodeId) -> Result<(), Error>;
     }
 
     // Tracing, which never changes a run.
@@ -323,6 +323,13 @@ impl Engine {
         fn timers_set(&Engine) -> BTreeMap<Duration, u64>;
         /// Returns the host files that programs have opened for reading, including their executables and libraries.
         fn files_read(&Engine) -> Vec<PathBuf>;
+        /// Declares that the directory `path` of a node is its own copy of the volume with the number `volume`.
+        fn add_volume_copy(&mut Engine, node: NodeId, volume: u32, path: &Path);
+        /// Records a difference from a real deployment that a node has met at the current time.
+        fn record_gap(&mut Engine, node: NodeId, kind: GapKind, subject: String);
+        /// Returns the differences from a real deployment that programs have met. Writes to the copies of a volume
+        /// count only from the time `since`.
+        fn gaps(&Engine, since: Duration) -> Result<Vec<Gap>, Error>;
     }
 }
 

@@ -31,6 +31,13 @@ pub struct Service {
     /// The directories that the service shares with other nodes, keyed by the absolute path at which it sees them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub shared_volumes: BTreeMap<String, SharedVolume>,
+    /// The numbers of the volumes that Docker would share but of which each node has its own copy, keyed by the absolute
+    /// path at which the service sees them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub volume_copies: BTreeMap<String, u32>,
+    /// The Compose settings that have no effect, although the service may not work without them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ignored_settings: Vec<String>,
     /// The host names that resolve to the service, in addition to its own name.
     pub aliases: Vec<String>,
     /// The fixed IP addresses at which the service can also be reached.
@@ -67,6 +74,8 @@ impl Default for Service {
             mounts: BTreeMap::new(),
             directories: Vec::new(),
             shared_volumes: BTreeMap::new(),
+            volume_copies: BTreeMap::new(),
+            ignored_settings: Vec::new(),
             aliases: Vec::new(),
             addresses: Vec::new(),
             ports: Vec::new(),

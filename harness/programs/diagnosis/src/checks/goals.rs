@@ -12,9 +12,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::records::checks::CheckKind;
 
-/// The maximum number of goals of one run. The limit keeps the record of a run small.
-const MAX_GOALS_PER_RUN: usize = 1000;
-
 /// The maximum length of a goal's name, in characters.
 const MAX_NAME_CHARS: usize = 120;
 
@@ -32,7 +29,7 @@ impl Goals {
             CheckKind::Always | CheckKind::AlwaysOrUnreachable | CheckKind::Eventually | CheckKind::Unreachable => None,
         });
         let mut goals = Goals::default();
-        for (name, is_reached) in outcomes.take(MAX_GOALS_PER_RUN) {
+        for (name, is_reached) in outcomes {
             *goals.0.entry(name.chars().take(MAX_NAME_CHARS).collect()).or_insert(true) &= is_reached;
         }
         let marks = recording.contents.annotations.marks.iter();

@@ -64,7 +64,7 @@ pub(super) fn check_storage(plan: &Plan, current: &ProgramCluster) -> Result<(),
         let Some((old, new)) = stored.zip(current.service_definition(&node)) else { continue };
         if let Some(path) = new.shared_volumes.keys().find(|path| !old.shared_volumes.contains_key(*path)) {
             let (path, node) = (sanitize(path, 200), sanitize(&node, 200));
-            return Err(format!("`{node}` now shares the volume at {path}, so storage faults do not affect it"));
+            return Err(format!("`{node}` now shares the volume at {path}, so a storage fault may not reach it"));
         }
     }
     Ok(())

@@ -3,6 +3,7 @@
 //! A recording is masked once, at the end of its run, so that no verdict, report or log can contain a secret. A mask is
 //! as long as the text that it hides, because the protocols in the recorded messages must still decode.
 
+mod parts;
 mod recording;
 mod spellings;
 #[cfg(test)]
@@ -14,16 +15,13 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::external::{MIN_DISTINCTIVE_CHARS, names_password, names_secret};
+use netsplit_core::config::external::names_secret;
 use netsplit_core::config::plugin::program_support;
 use netsplit_core::output_dir::write_atomically;
-use netsplit_programs::application::compose::SECRET_PREFIX;
-use serde_json::Value as Json;
+use netsplit_programs::application::compose::read_env_file;
 
+use parts::{passwords_in, secret_parts};
 use spellings::Spelling;
-
-/// A shorter password cannot be told from other text.
-const MIN_PASSWORD_CHARS: usize = 3;
 
 /// The secrets of one config.
 #[derive(Default)]
@@ -39,7 +37,15 @@ impl Secrets {
             return Secrets::default();
         };
         let values = program_support().read_external_values(Path::new(file));
-        let values = values.unwrap_or_else(|| cluster.external_strings());
+        let mut values = values.unwrap_or_else(|| cluster.external_strings());
+        // Programs also load this file themselves, with or without Compose.
+        values.extend(read_env_file(&cluster.config_dir().join(".env")));
+        // A variable with any name can supply a password, as in `POSTGRES_PASSWORD: ${DB}`.
+        for (key, text) in cluster.external_settings() {
+            let mut passwords = passwords_in(&key, &text);
+            passwords.retain(|password| is_known_only_as_setting(&values, password));
+            values.extend(passwords.into_iter().map(|password| ("PASSWORD".to_owned(), password)));
+        }
         if values.is_empty() {
             return Secrets::default();
         }
@@ -54,7 +60,12 @@ impl Secrets {
             for secret in secret_parts(name, value.trim()) {
                 // A password such as `postgres` is also the name of a service, and hiding that name would reveal it.
                 let is_word = secret.bytes().all(|byte| byte.is_ascii_alphabetic());
-                if !(public_text.contains(&secret) && (is_word || !names_secret(name))) {
+                let is_public = if is_word {
+                    public_text.split(|next: char| !next.is_ascii_alphanumeric()).any(|word| word == secret)
+                } else {
+                    !names_secret(name) && public_text.contains(&secret)
+                };
+                if !is_public {
                     spellings.extend(Spelling::all(name, &secret));
                 }
             }
@@ -97,58 +108,8 @@ impl Secrets {
     }
 }
 
-/// Returns the parts of a value that must not be shown. Only a value that is clearly an ordinary setting has none.
-fn secret_parts(name: &str, value: &str) -> Vec<String> {
-    if let Ok(json @ (Json::Object(_) | Json::Array(_))) = serde_json::from_str(value) {
-        return secret_parts_of_json(name, &json);
-    }
-    let is_scheme = |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-.:".contains(&byte));
-    if let Some((_, rest)) = value.split_once("://").filter(|(scheme, _)| is_scheme(scheme)) {
-        return secret_parts_of_url(rest);
-    }
-    let is_plain_word = value.bytes().all(|byte| byte.is_ascii_lowercase());
-    let is_number = !value.contains(char::is_alphabetic);
-    let is_path = value.starts_with('/') && Path::new(value).exists();
-    let min_chars = match name {
-        _ if is_path => return Vec::new(),
-        _ if names_password(name) || name.starts_with(SECRET_PREFIX) => MIN_PASSWORD_CHARS,
-        _ if names_secret(name) || !(is_plain_word || is_number) => MIN_DISTINCTIVE_CHARS,
-        _ => return Vec::new(),
-    };
-    // A log has one entry for each line of a key file.
-    let lines = value.lines().map(str::trim).filter(|line| line.len() >= MIN_DISTINCTIVE_CHARS);
-    let parts = lines.chain(passwords_in_settings(value)).chain((value.len() >= min_chars).then_some(value));
-    let parts: BTreeSet<&str> = parts.filter(|part| part.len() >= MIN_PASSWORD_CHARS).collect();
-    parts.into_iter().map(str::to_owned).collect()
-}
-
-/// Returns the parts of the strings in a document, such as the key file of a service account.
-fn secret_parts_of_json(name: &str, json: &Json) -> Vec<String> {
-    match json {
-        Json::Object(members) => members.iter().flat_map(|(name, member)| secret_parts_of_json(name, member)).collect(),
-        Json::Array(items) => items.iter().flat_map(|item| secret_parts_of_json(name, item)).collect(),
-        Json::String(text) => secret_parts(name, text.trim()),
-        _ => Vec::new(),
-    }
-}
-
-/// Returns the values of the settings such as `password=...` in a connection string or a query.
-fn passwords_in_settings(text: &str) -> impl Iterator<Item = &str> {
-    let settings = text.split([';', ' ', '?', '&', '\n']).filter_map(|setting| setting.split_once('='));
-    let is_password = |(name, value): &(&str, &str)| {
-        value.len() >= MIN_DISTINCTIVE_CHARS && names_secret(name)
-            || value.len() >= MIN_PASSWORD_CHARS && (names_password(name) || name.eq_ignore_ascii_case("pwd"))
-    };
-    settings.filter(is_password).map(|(_, value)| value)
-}
-
-/// Returns the credentials of a URL, and each long part of its path and query. `url` has no scheme.
-fn secret_parts_of_url(url: &str) -> Vec<String> {
-    let (credentials, location) = url.rsplit_once('@').unwrap_or(("", url));
-    let password = credentials.split_once(':').map_or(credentials, |(_, password)| password);
-    let is_token = |part: &&str| part.len() >= MIN_DISTINCTIVE_CHARS && part.contains(|c: char| c.is_ascii_digit());
-    let tokens = location.split(['/', '?', '&', '=']).skip(1).filter(is_token);
-    let parts =
-        tokens.chain(passwords_in_settings(url)).chain((password.len() >= MIN_PASSWORD_CHARS).then_some(password));
-    parts.map(|part| percent_encoding::percent_decode_str(part).decode_utf8_lossy().into_owned()).collect()
+/// Returns whether `password` is one of `values`, but not under a name that hides it.
+fn is_known_only_as_setting(values: &BTreeSet<(String, String)>, password: &str) -> bool {
+    let mut sources = values.iter().filter(|(_, value)| value == password).peekable();
+    sources.peek().is_some() && sources.all(|(name, value)| secret_parts(name, value).is_empty())
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use netsplit_checker::{Event, History, Value};
 use netsplit_core::recording::{EarlyEnd, Recording, content_digest, digest};
-use netsplit_diagnosis::records::checks::{CheckRecord, Inconclusive, Mismatch, Observation};
+use netsplit_diagnosis::records::checks::{Assumption, CheckRecord, Guess, Inconclusive, Mismatch, Observation};
 use netsplit_runtime::annotations::UnmaskedHashes;
 
 use super::Secrets;
@@ -22,10 +22,6 @@ impl Secrets {
         // A new history is needed, because a changed history keeps its old values in memory.
         let mut masked_history = History::with_capacity(recording.history.len());
         for event in recording.history.events() {
-            if !event.is_client() {
-                masked_history.push(event);
-                continue;
-            }
             masked_history.push(Event {
                 key: &self.masked_value(event.key),
                 value: &self.masked_value(event.value),
@@ -40,10 +36,14 @@ impl Secrets {
         let errors = std::mem::take(&mut annotations.errors);
         annotations.errors = errors.into_iter().map(|(text, details)| (self.masked(&text), details)).collect();
 
+        let guesses = std::mem::take(&mut annotations.guesses);
+        annotations.guesses = guesses.into_iter().map(|guess| self.masked_guess(guess)).collect();
+
         let mut texts = vec![&mut recording.log];
         texts.extend(annotations.errors.values_mut().map(|details| &mut details.reason));
         texts.extend(annotations.program_output.iter_mut().map(|line| &mut line.text));
         texts.extend(annotations.checks.records.iter_mut().flat_map(texts_of_check));
+        texts.extend(annotations.gaps.iter_mut().map(|gap| &mut gap.subject));
         texts.extend(recording.stuck.iter_mut().map(|stuck| &mut stuck.reason));
         texts.extend(recording.exits.iter_mut().map(|exit| &mut exit.reason));
         texts.extend(recording.mistakes.iter_mut().map(|mistake| &mut mistake.text));
@@ -59,7 +59,14 @@ impl Secrets {
         }
     }
 
-    fn masked(&self, text: &str) -> String {
+    fn masked_guess(&self, mut guess: Guess) -> Guess {
+        if let Assumption::ResponseIsSuccess(response) = &mut guess.assumption {
+            self.mask(response);
+        }
+        guess
+    }
+
+    pub(crate) fn masked(&self, text: &str) -> String {
         let mut text = text.to_owned();
         self.mask(&mut text);
         text

@@ -1,6 +1,7 @@
 //! Performs a run that has real programs, or that a replay inspects.
 
 use std::ops::ControlFlow;
+use std::rc::Rc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
@@ -57,7 +58,7 @@ pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Record
 
 /// Executes a case on the current thread, and masks the project's secrets in the outcome.
 pub(crate) fn record(case: &Case, purpose: Purpose, options: &DebugOptions, cancel_flag: &AtomicBool) -> RunOutcome {
-    let secrets = Secrets::read(case.plan.cluster.as_ref());
+    let secrets = Rc::new(Secrets::read(case.plan.cluster.as_ref()));
     let state = RunState::new(case.clone());
 
     let mut run = ProgramRun {
@@ -67,7 +68,7 @@ pub(crate) fn record(case: &Case, purpose: Purpose, options: &DebugOptions, canc
         inspector: Inspector::new(&state, options),
         oversized_results: OversizedResults::default(),
     };
-    let result = run.execute(cancel_flag);
+    let result = run.execute(secrets.clone(), cancel_flag);
     let observations = run.programs.take().map_or_default(|programs| programs.take_observations(case));
 
     run.inspector.mask_files(&secrets);
@@ -92,9 +93,9 @@ struct ProgramRun<'a> {
 }
 
 impl ProgramRun<'_> {
-    fn execute(&mut self, cancel_flag: &AtomicBool) -> Result<Recording, ProgramError> {
+    fn execute(&mut self, secrets: Rc<Secrets>, cancel_flag: &AtomicBool) -> Result<Recording, ProgramError> {
         let state = self.state;
-        self.programs = Programs::new(&state.case, &state.hosts.machines, self.purpose)?;
+        self.programs = Programs::new(&state.case, &state.hosts.machines, self.purpose, secrets)?;
         let crash_collector = CrashCollector::new(self.programs.as_ref(), &self.inspector);
         self.inspector.start_traces(self.programs.as_ref());
 
@@ -187,7 +188,7 @@ fn take_recording(
     let stopped_services: Vec<String> = case.nodes.iter().filter(|node| programs.stays_down(node)).cloned().collect();
     let mut recording = Recording { mistakes: node_errors::take(), ..state.take_recording(end, &stopped_services) };
 
-    programs.add_to_recording(&mut recording);
+    programs.add_to_recording(case, &mut recording)?;
 
     let mut checks = take_checks(case.main_phase().end);
     redis_keys::accept_used_keys(&mut checks, case, &recording.record, &recording.contents);

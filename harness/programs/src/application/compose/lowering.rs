@@ -21,6 +21,9 @@ const DEFAULT_HEALTH_CHECK_TIME: Duration = Duration::from_secs(30);
 /// The maximum number of ports that are kept for a service. A port range can declare thousands of ports.
 const MAX_PORTS: usize = 64;
 
+/// The settings without effect on which a service can depend to serve requests.
+const ESSENTIAL_SETTINGS: [&str; 3] = ["network_mode", "post_start", "pre_start"];
+
 /// The names of the Linux signals, starting with signal 1.
 const SIGNAL_NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT \
     STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
@@ -116,6 +119,7 @@ impl Lowering<'_> {
             port.is_tcp && port.target != 0 && (seen_ports.insert(port.target) || port.published.is_some())
         });
         let dependencies = definition.depends_on.iter().filter(|(target, _)| services.contains_key(*target));
+        let unused_settings = container.unused.iter().map(|setting| setting.name.clone());
         let check = &container.health_check;
         let check_time = |time: Option<Duration>| {
             to_millis(time.filter(|time| !time.is_zero()).unwrap_or(DEFAULT_HEALTH_CHECK_TIME))
@@ -132,6 +136,7 @@ impl Lowering<'_> {
                 .collect(),
             directories: container.directories.iter().filter(|path| needs_creating(path, container)).cloned().collect(),
             aliases: definition.aliases.iter().filter(|alias| !services.contains_key(*alias)).cloned().collect(),
+            ignored_settings: unused_settings.filter(|name| ESSENTIAL_SETTINGS.contains(&name.as_str())).collect(),
             addresses: definition.addresses.clone(),
             ports: ports.take(MAX_PORTS).map(|port| Port { target: port.target, published: port.published }).collect(),
             depends_on: dependencies

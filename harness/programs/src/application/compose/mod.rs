@@ -28,7 +28,7 @@ mod warnings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-pub use netsplit_compose::{Diagnostic, SECRET_PREFIX};
+pub use netsplit_compose::{Diagnostic, read_env_file};
 use netsplit_compose::{Location, Options, Project, Result, Variables, VolumeSource, format_names, paths};
 
 pub use self::failure::{Failure, LikelyFix};

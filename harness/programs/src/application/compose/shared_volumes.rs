@@ -37,7 +37,7 @@ pub(super) fn share_volumes(
     services: &mut BTreeMap<String, Service>,
     config_dir: &Path,
 ) -> Vec<Diagnostic> {
-    let (mut warnings, mut code_mounts) = (Vec::new(), Vec::new());
+    let mut warnings = Vec::new();
     for (number, (source, mut mounts)) in (1..).zip(find_volumes(project)) {
         mounts.retain(|mount| services.contains_key(mount.service));
         let mut service_names: Vec<&str> = mounts.iter().map(|mount| mount.service).collect();
@@ -48,7 +48,7 @@ pub(super) fn share_volumes(
         }
         let find_in = |mount: &VolumeMount<'_>| find_obstacle(mount, &services[mount.service], config_dir);
         if source.is_absolute() && !is_data_dir(source) {
-            code_mounts.push((display_path(source), mounts[0].location));
+            add_copies(services, &mounts, number);
             continue;
         }
         if let Some((location, reason)) = mounts.iter().find_map(|mount| Some((mount.location, find_in(mount)?))) {
@@ -57,6 +57,7 @@ pub(super) fn share_volumes(
                 display_path(source),
                 format_names(service_names.into_iter())
             )));
+            add_copies(services, &mounts, number);
             continue;
         }
         for mount in mounts {
@@ -66,12 +67,15 @@ pub(super) fn share_volumes(
             service.shared_volumes.insert(mount.target.to_owned(), volume);
         }
     }
-    warnings.extend(code_mounts.first().map(|(_, location)| {
-        location.diagnostic(format!(
-        "writes to {} are not shared, because each node has its own copy of a directory with files; put shared data in \
-             a named volume", format_names(code_mounts.iter().map(|(path, _)| path.as_str()))))
-    }));
     warnings
+}
+
+/// Gives each of `mounts` its own copy of a volume. A run is inconclusive if the nodes then miss each other's writes.
+fn add_copies(services: &mut BTreeMap<String, Service>, mounts: &[VolumeMount<'_>], number: u32) {
+    for mount in mounts {
+        let service = services.get_mut(mount.service).expect("the mounts of other services were removed");
+        service.volume_copies.insert(mount.target.to_owned(), number);
+    }
 }
 
 /// Returns the mounts of each volume, keyed by its name or by the absolute path of its directory.

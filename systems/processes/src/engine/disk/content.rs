@@ -12,16 +12,13 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::time::Duration;
 
-use super::mmap::Snapshot;
+use super::snapshot::{Snapshot, data_pages};
 
 pub(super) const PAGE_BYTES: u64 = 4096;
 const SECTOR_BYTES: u64 = 512;
 
 /// The delay after which unsynced data becomes durable. Linux takes 30 seconds, or up to a minute under load.
 pub(super) const WRITEBACK_DELAY: Duration = Duration::from_mins(1);
-
-/// The maximum number of truncated bytes to save for rollback. A larger truncation is durable immediately.
-const MAX_SAVED_TRUNCATION_BYTES: u64 = 16 << 20;
 
 /// The durable state of a file.
 #[derive(Debug, Default)]
@@ -81,18 +78,43 @@ impl DurableContent {
         self.update_baseline(path, size, now)?;
         self.dirty_since.get_or_insert(now);
         self.allocated_length = self.allocated_length.min(new_size);
-        if self.durable_length.saturating_sub(new_size) > MAX_SAVED_TRUNCATION_BYTES {
-            self.durable_length = new_size;
-        } else if new_size < self.durable_length {
-            let file = File::open(path)?;
-            for page in new_size / PAGE_BYTES..self.durable_length.div_ceil(PAGE_BYTES) {
-                if !self.old_pages.contains_key(&page) {
-                    let durable_bytes =
-                        self.dropped_pages.remove(&page).map_or_else(|| self.read_durable_page(&file, page), Ok)?;
-                    self.old_pages.insert(page, durable_bytes);
-                }
-            }
+        if new_size < self.durable_length {
+            self.save_data(path, &(new_size..self.durable_length))?;
             self.is_truncated = true;
+        }
+        Ok(())
+    }
+
+    /// Saves the pages that are about to be replaced with zeros. `size` is the file's current length.
+    pub(super) fn before_zeroing(
+        &mut self,
+        path: &Path,
+        size: u64,
+        byte_range: &Range<u64>,
+        now: Duration,
+    ) -> io::Result<()> {
+        self.update_baseline(path, size, now)?;
+        self.dirty_since.get_or_insert(now);
+        self.save_data(path, &(byte_range.start..byte_range.end.min(self.durable_length)))
+    }
+
+    /// Saves the durable pages in a range that will read as zeros, so that the pages with only zeros can be skipped.
+    fn save_data(&mut self, path: &Path, byte_range: &Range<u64>) -> io::Result<()> {
+        if byte_range.is_empty() {
+            return Ok(());
+        }
+        let file = File::open(path)?;
+        let pages = page_range(byte_range);
+        self.old_pages.extend(self.dropped_pages.extract_if(pages.clone(), |_, _| true));
+        for page in data_pages(&file, &pages)?.into_iter().flatten() {
+            if self.old_pages.contains_key(&page) {
+                continue;
+            }
+            // Whether zeros are stored as a hole depends on the host's file system.
+            let durable_bytes = self.read_durable_page(&file, page)?;
+            if durable_bytes.iter().any(|byte| *byte != 0) {
+                self.old_pages.insert(page, durable_bytes);
+            }
         }
         Ok(())
     }
@@ -124,7 +146,7 @@ impl DurableContent {
     fn read_durable_page(&self, file: &File, page: u64) -> io::Result<Vec<u8>> {
         let mut durable_bytes = vec![0; self.durable_length.saturating_sub(page * PAGE_BYTES).min(PAGE_BYTES) as usize];
         match &self.snapshot {
-            Some(snapshot) => snapshot.copy_to(page, &mut durable_bytes),
+            Some(snapshot) => snapshot.copy_to(page, &mut durable_bytes)?,
             None => drop(read_at(file, &mut durable_bytes, page * PAGE_BYTES)?),
         }
         Ok(durable_bytes)
@@ -149,10 +171,7 @@ impl DurableContent {
     /// Like `mark_writes_synced`, but also covers changes made through memory mappings.
     pub(super) fn mark_synced(&mut self, path: &Path) -> io::Result<()> {
         self.mark_writes_synced();
-        if self.snapshot.is_some() {
-            self.snapshot = Snapshot::from_file(&File::open(path)?)?;
-        }
-        Ok(())
+        self.snapshot.as_ref().map_or(Ok(()), |snapshot| snapshot.refresh(&File::open(path)?, &(0..u64::MAX)))
     }
 
     /// Returns whether the file is fully durable and no longer needs tracking.
@@ -173,10 +192,11 @@ impl DurableContent {
             }
             self.durable_length = byte_range.end;
         }
-        for page in pages.clone() {
-            self.old_pages.remove(&page);
+        if pages.is_empty() {
+            return Ok(());
         }
-        self.snapshot.as_mut().map_or(Ok(()), |snapshot| snapshot.refresh(file, pages))
+        self.old_pages.extract_if(pages, |_, _| true).for_each(drop);
+        self.snapshot.as_ref().map_or(Ok(()), |snapshot| snapshot.refresh(file, byte_range))
     }
 
     /// Records a failed sync. The kernel treats the dirty pages as clean from now on, although they never reached the

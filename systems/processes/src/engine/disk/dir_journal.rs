@@ -19,9 +19,6 @@ use nix::sys::stat::fstat;
 
 use super::content::WRITEBACK_DELAY;
 
-/// The maximum number of changes in the journal. Beyond this, the oldest changes are committed.
-const JOURNAL_CAPACITY: usize = 1024;
-
 /// A directory entry, identified by its directory and file name.
 #[derive(Clone, Debug)]
 pub(super) struct EntryName {
@@ -130,10 +127,10 @@ impl DirJournal {
         self.commit_expired(now);
     }
 
-    /// Commits the changes that exceed the journal's capacity or the writeback delay.
+    /// Commits the changes that are older than the writeback delay.
     fn commit_expired(&mut self, now: Duration) {
         let is_expired = |change: &DirChange| now.saturating_sub(change.time) > WRITEBACK_DELAY;
-        while self.changes.len() > JOURNAL_CAPACITY || self.changes.front().is_some_and(is_expired) {
+        while self.changes.front().is_some_and(is_expired) {
             let committed_change = self.changes.pop_front();
             self.discard_saved_entry(committed_change.as_ref().and_then(|change| change.kind.saved_entry()));
         }

@@ -132,11 +132,26 @@ impl Engine {
         can_create
     }
 
+    /// Drops the state that any node has of a deleted file whose inode now belongs to a new file in a shared volume.
+    fn forget_reused_inode(&mut self, call: &Call, operation: &PendingDirOp) {
+        if let PendingDirOp::Create(location @ EntryLocation { is_shared: true, .. }) = operation
+            && !matches!(call.number, S::link | S::linkat)
+            && let Ok(metadata) = location.path.symlink_metadata()
+        {
+            for node in &mut self.nodes {
+                node.disk.files.remove(&metadata.ino());
+            }
+        }
+    }
+
     /// Records the outcome of the pending directory operation after its system call returns.
     pub(crate) fn finish_dir_op(&mut self, call: &Call, result: i64) {
         let (now, wall_time) = (self.time.now(), self.wall_time(call));
+        let Some(pending_op) = self.node(call).disk.pending_dir_op.take() else { return };
+        if result >= 0 {
+            self.forget_reused_inode(call, &pending_op);
+        }
         let node = self.node(call);
-        let Some(pending_op) = node.disk.pending_dir_op.take() else { return };
         if result < 0 {
             if let PendingDirOp::Remove { saved, .. } | PendingDirOp::Rename { replaced: saved, .. } = &pending_op {
                 node.disk.journal.discard_saved_entry(saved.as_ref());

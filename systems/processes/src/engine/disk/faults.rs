@@ -9,7 +9,7 @@ use super::syncs::ON_DISK_MOUNT_KINDS;
 use crate::engine::ipc::Ipc;
 use crate::engine::vfs::MountKind;
 use crate::engine::{Engine, Node};
-use crate::{Error, NodeId};
+use crate::{Error, GapKind, NodeId};
 
 impl Engine {
     /// Simulates a power loss on a node, without notifying its peers. Returns the number of bytes lost.
@@ -19,6 +19,10 @@ impl Engine {
     /// are emptied.
     pub fn lose_power(&mut self, node: NodeId, torn_permille: u16) -> Result<u64, Error> {
         self.kill(node)?;
+        for path in std::mem::take(&mut self.nodes[node.0].disk.untracked_mappings) {
+            self.record_gap(node, GapKind::UntrackedMapping, path.display().to_string());
+        }
+        self.hand_over_open_shared_files(node)?;
         self.sockets.power_off_node(node);
         let now = self.time.now();
         let node = &mut self.nodes[node.0];
@@ -31,7 +35,7 @@ impl Engine {
             .roll_back(&volumes, torn_permille, now)
             .map_err(Error::system("rolling back unsynced directory changes"))?;
         let mut files = std::mem::take(&mut node.disk.files);
-        for (path, metadata) in node.list_files()? {
+        for (path, metadata) in [node.list_files()?, node.list_shared_files()?].concat() {
             if let Some(content) = files.remove(&metadata.ino()) {
                 lost_bytes += with_write_access(&path, &metadata, || {
                     content.roll_back(&path, metadata.len(), torn_permille, now)
@@ -124,7 +128,7 @@ fn flip_file_bit(path: &Path, offset: u64, bit: u8) -> io::Result<()> {
 }
 
 /// Lists all files in a directory, recursively.
-fn list_files_recursively(dir: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
+pub(super) fn list_files_recursively(dir: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(dir)? {
         let entry = entry?;

@@ -1,102 +1,61 @@
 //! Tracks changes to memory-mapped files. No system call reports these changes, so the engine compares each file with a
 //! snapshot.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io;
 use std::ops::Range;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 
-use nix::errno::Errno;
-use nix::unistd::{Whence, lseek};
-
-use super::content::{PAGE_BYTES, page_range, read_at};
-use crate::Error;
+use super::content::WRITEBACK_DELAY;
+use super::snapshot::Snapshot;
 use crate::engine::{Action, Call, CallResult, DescriptorKind, Engine};
-
-/// The maximum size of a snapshot. For a larger file, changes made through a mapping always survive a power loss.
-const MAX_SNAPSHOT_BYTES: u64 = 256 << 20;
-
-/// A copy of a file's pages by page number, excluding holes.
-#[derive(Debug, Default)]
-pub(super) struct Snapshot(BTreeMap<u64, Vec<u8>>);
-
-impl Snapshot {
-    /// Takes a snapshot of a file. Returns `None` if its data exceeds `MAX_SNAPSHOT_BYTES`.
-    pub(super) fn from_file(file: &File) -> io::Result<Option<Snapshot>> {
-        let ranges = data_ranges(file, u64::MAX)?;
-        if ranges.iter().map(|range| range.end - range.start).sum::<u64>() > MAX_SNAPSHOT_BYTES / PAGE_BYTES {
-            return Ok(None);
-        }
-        let mut snapshot = Snapshot::default();
-        for range in ranges {
-            snapshot.refresh(file, range)?;
-        }
-        Ok(Some(snapshot))
-    }
-
-    pub(super) fn refresh(&mut self, file: &File, pages: Range<u64>) -> io::Result<()> {
-        for page in pages {
-            let mut bytes = vec![0; PAGE_BYTES as usize];
-            read_at(file, &mut bytes, page * PAGE_BYTES)?;
-            self.0.insert(page, bytes);
-        }
-        Ok(())
-    }
-
-    /// Fills `buffer` from the start of the saved page. Leaves it unchanged if the page is a hole.
-    pub(super) fn copy_to(&self, page: u64, buffer: &mut [u8]) {
-        if let Some(saved_page) = self.0.get(&page) {
-            buffer.copy_from_slice(&saved_page[..buffer.len()]);
-        }
-    }
-
-    /// Returns the pages before byte offset `end` that differ from the snapshot.
-    pub(super) fn changed_pages(&self, file: &File, end: u64) -> io::Result<Vec<u64>> {
-        let (mut changed_pages, mut bytes, zeros) =
-            (Vec::new(), vec![0; PAGE_BYTES as usize], vec![0; PAGE_BYTES as usize]);
-        for page in data_ranges(file, end)?.into_iter().flatten() {
-            let count = (end - page * PAGE_BYTES).min(PAGE_BYTES) as usize;
-            read_at(file, &mut bytes[..count], page * PAGE_BYTES)?;
-            if self.0.get(&page).unwrap_or(&zeros)[..count] != bytes[..count] {
-                changed_pages.push(page);
-            }
-        }
-        Ok(changed_pages)
-    }
-}
-
-/// Returns the ranges of pages before byte offset `end` that contain data rather than holes.
-fn data_ranges(file: &File, end: u64) -> io::Result<Vec<Range<u64>>> {
-    let (mut ranges, mut offset) = (Vec::new(), 0);
-    let end = end.min(file.metadata()?.len());
-    while offset < end {
-        let start = match lseek(file, offset as i64, Whence::SeekData) {
-            Ok(start) => start as u64,
-            // The rest of the file is a hole.
-            Err(Errno::ENXIO) => break,
-            Err(error) => return Err(error.into()),
-        };
-        offset = lseek(file, start as i64, Whence::SeekHole)? as u64;
-        ranges.push(page_range(&(start..offset.min(end))));
-    }
-    Ok(ranges.into_iter().filter(|range| !range.is_empty()).collect())
-}
+use crate::{Error, NodeId};
 
 impl Engine {
     /// Handles an `mmap` that lets the program modify a file, by taking a snapshot of the file.
     pub(crate) fn handle_mmap(&mut self, call: &Call) -> CallResult {
         let fd = call.int_arg(4);
         let descriptor = self.descriptor(call, fd)?;
-        let path = call.fd_path(fd);
         if descriptor.kind != DescriptorKind::File || descriptor.inode == self.node(call).log_inode {
             return Ok(Action::PassToKernel);
         }
-        let content = self.node(call).disk.track(descriptor.inode, u64::MAX);
+
+        let snapshot_dir = self.node(call).system_dir();
+        let content = self.disk_with_file(call.node, descriptor.inode).track(descriptor.inode, u64::MAX);
         if content.snapshot.is_none() {
-            let snapshot = File::open(path).and_then(|file| Snapshot::from_file(&file));
-            content.snapshot = snapshot.map_err(Error::system("reading a memory-mapped file"))?;
+            let snapshot = File::open(call.fd_path(fd)).and_then(|file| Snapshot::new(&file, &snapshot_dir));
+            content.snapshot = Some(snapshot.map_err(Error::system("copying a memory-mapped file"))?);
         }
         Ok(Action::PassToKernel)
+    }
+
+    /// Syncs the mapped files once in each [`WRITEBACK_DELAY`], because the time of a write to a mapping is unknown.
+    pub(crate) fn write_back_mapped_files(&mut self) -> Result<(), Error> {
+        let period = self.time.now().as_secs() / WRITEBACK_DELAY.as_secs();
+        for node in &mut self.nodes {
+            if std::mem::replace(&mut node.disk.writeback_period, period) != period {
+                node.sync_mapped_files()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes the files on a node's disk that have a writable mapping but no snapshot, before its processes are killed.
+    /// The engine does not intercept `mprotect`, which runtimes call far too often.
+    pub(crate) fn find_untracked_mappings(&mut self, id: NodeId) {
+        let node = &mut self.nodes[id.0];
+        let volumes = node.volumes();
+        for process in self.tasks.node_processes(id) {
+            let maps = fs::read_to_string(format!("/proc/{}/maps", process.pid)).unwrap_or_default();
+            for (.., path) in maps.lines().filter(|line| line.contains(" rw-s ")).filter_map(parse_shared_mapping) {
+                let path = Path::new(path);
+                let Ok(metadata) = path.metadata() else { continue };
+                let is_tracked = node.disk.files.get(&metadata.ino()).is_some_and(|file| file.snapshot.is_some());
+                if !is_tracked && volumes.iter().any(|volume| path.starts_with(volume)) {
+                    node.disk.untracked_mappings.insert(node.files.visible_path(node.files.logical_path(path).0));
+                }
+            }
+        }
     }
 
     /// Implements `msync` by marking the mapped file ranges as durable, or by recording a failed sync if `should_fail`
@@ -106,9 +65,10 @@ impl Engine {
         let maps = fs::read_to_string(format!("/proc/{}/maps", call.tid)).unwrap_or_default();
         for (mapping, offset, inode, path) in maps.lines().filter_map(parse_shared_mapping) {
             let overlap = start.max(mapping.start)..start.saturating_add(length).min(mapping.end);
-            let Some(content) = self.node(call).disk.files.get_mut(&inode).filter(|_| !overlap.is_empty()) else {
+            if overlap.is_empty() {
                 continue;
-            };
+            }
+            let Some(content) = self.disk_with_file(call.node, inode).files.get_mut(&inode) else { continue };
             let file_range = overlap.start - mapping.start + offset..overlap.end - mapping.start + offset;
             // A deleted file does not survive a power loss, so it needs no tracking.
             let Ok(file) = File::open(path) else { continue };

@@ -4,7 +4,8 @@
 //!
 //! | Topic | Modules |
 //! |---|---|
-//! | Durability of a file's contents | `content`, `mmap` |
+//! | Durability of a file's contents | `content`, `mmap`, `snapshot` |
+//! | Files that several nodes share | `shared_files` |
 //! | Durability of directory entries | `dir_journal`, and `dir_ops` for the system calls |
 //! | Writes and syncs | `writes`, `syncs` |
 //! | Power loss, disk replacement and bit flips | `faults` |
@@ -19,6 +20,8 @@ mod dir_journal;
 mod dir_ops;
 mod faults;
 pub(crate) mod mmap;
+mod shared_files;
+mod snapshot;
 mod stalls;
 mod syncs;
 #[cfg(test)]
@@ -27,9 +30,8 @@ mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::Metadata;
-use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use self::content::DurableContent;
@@ -48,6 +50,10 @@ pub(crate) struct Disk {
     pub(crate) fault: DiskFault,
     /// The durable state of each modified file, by inode. All other files are fully durable.
     files: BTreeMap<u64, DurableContent>,
+    /// The number of the writeback period in which the mapped files were last written back.
+    writeback_period: u64,
+    /// The visible paths of the files whose mapped writes a power loss cannot undo.
+    untracked_mappings: BTreeSet<PathBuf>,
     pub(crate) journal: DirJournal,
     /// The inodes that programs watch for changes. The engine must not keep a hidden link to these files, so that
     /// deleting one really removes its last link.
@@ -57,8 +63,8 @@ pub(crate) struct Disk {
     stalls: Option<stalls::Stalls>,
     /// The directory operation that a thread is currently executing.
     pending_dir_op: Option<PendingDirOp>,
-    /// The inode and byte range of the synchronous write that a thread is currently executing.
-    pending_sync_write: Option<(u64, Range<u64>)>,
+    /// The synchronous write that a thread is currently executing.
+    pending_sync_write: Option<writes::PreparedWrite>,
     /// Whether the log file is hidden from the node's directory until all programs are blocked.
     pub(crate) hides_log: bool,
     /// The number of random decisions made so far on whether a file sync also makes its directory entry durable.
@@ -78,14 +84,6 @@ impl Disk {
     /// Returns the state of a file. If the file was not tracked yet, its first `durable_length` bytes are durable.
     fn track(&mut self, inode: u64, durable_length: u64) -> &mut DurableContent {
         self.files.entry(inode).or_insert_with(|| DurableContent::with_durable_length(durable_length))
-    }
-
-    /// Saves the data that is about to be removed by resizing the file at `path` to `length`.
-    pub(crate) fn before_resize(&mut self, path: &Path, length: u64, now: Duration) -> Result<(), Error> {
-        let Some(metadata) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
-        self.track(metadata.ino(), metadata.len())
-            .before_resize(path, metadata.len(), length, now)
-            .map_err(Error::system("reading a file before truncation"))
     }
 
     /// Records a private copy of a host file. Its content and its name are durable, like those of the original.
@@ -108,6 +106,16 @@ impl Disk {
 }
 
 impl Engine {
+    /// Saves the data that is about to be removed by resizing the file at `path` to `length`.
+    pub(crate) fn before_resize(&mut self, node: NodeId, path: &Path, length: u64) -> Result<(), Error> {
+        let Some(metadata) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
+        let now = self.time.now();
+        let content = self.disk_with_file(node, metadata.ino()).track(metadata.ino(), metadata.len());
+        content
+            .before_resize(path, metadata.len(), length, now)
+            .map_err(Error::system("reading a file before truncation"))
+    }
+
     /// Sets the fault that affects a node's disk from now on.
     pub fn set_disk_fault(&mut self, node: NodeId, fault: DiskFault) {
         self.nodes[node.0].disk.fault = fault;

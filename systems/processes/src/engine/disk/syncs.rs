@@ -48,7 +48,7 @@ impl Engine {
         let DiskFault { sync_fails, sync_lies, .. } = self.node(call).disk.fault;
         match call.number {
             S::sync | S::syncfs if sync_lies || sync_fails => {}
-            S::sync | S::syncfs => self.sync_all(call.node)?,
+            S::sync | S::syncfs => self.sync_disk(call.node)?,
             S::msync if sync_lies => {}
             S::msync => self.sync_mappings(call, sync_fails)?,
             _ => {
@@ -70,6 +70,7 @@ impl Engine {
         }
         let path = call.fd_path(call.fd());
         let (seed, node_index) = (self.seed, call.node.0);
+        self.take_over_shared_file(call.node, file_stat.st_ino);
         let node = self.node(call);
         let DiskFault { sync_fails, sync_lies, .. } = node.disk.fault;
         let map_error = || Error::system("syncing a file");
@@ -108,28 +109,32 @@ impl Engine {
     }
 
     /// Makes everything that programs have written to a node's disk durable, as if it had been written long ago.
-    pub fn sync_disk(&mut self, node: NodeId) {
-        let disk = &mut self.nodes[node.0].disk;
-        disk.files.values_mut().for_each(DurableContent::mark_writes_synced);
-        disk.files.retain(|_, content| !content.can_stop_tracking());
-        disk.journal.commit(|_| true);
-    }
-
-    /// Like [`Engine::sync_disk`], but also covers changes made through memory mappings.
-    fn sync_all(&mut self, node: NodeId) -> Result<(), Error> {
-        self.sync_disk(node);
+    pub fn sync_disk(&mut self, node: NodeId) -> Result<(), Error> {
+        for (_, metadata) in self.nodes[node.0].list_shared_files()? {
+            self.take_over_shared_file(node, metadata.ino());
+        }
         let node = &mut self.nodes[node.0];
-        let has_mapped_files = node.disk.files.values().any(|content| content.snapshot.is_some());
-        for (path, metadata) in if has_mapped_files { node.list_files()? } else { Vec::new() } {
-            if let Some(content) = node.disk.files.get_mut(&metadata.ino()) {
+        node.disk.files.values_mut().for_each(DurableContent::mark_writes_synced);
+        node.disk.files.retain(|_, content| !content.can_stop_tracking());
+        node.disk.journal.commit(|_| true);
+        node.sync_mapped_files()
+    }
+}
+
+impl Node {
+    /// Makes the files durable that programs can modify through a memory mapping.
+    pub(super) fn sync_mapped_files(&mut self) -> Result<(), Error> {
+        if self.disk.files.values().all(|content| content.snapshot.is_none()) {
+            return Ok(());
+        }
+        for (path, metadata) in [self.list_files()?, self.list_shared_files()?].concat() {
+            if let Some(content) = self.disk.files.get_mut(&metadata.ino()).filter(|file| file.snapshot.is_some()) {
                 content.mark_synced(&path).map_err(Error::system("syncing a file"))?;
             }
         }
         Ok(())
     }
-}
 
-impl Node {
     /// Returns the real paths of the file systems on the node's disk, starting with the node's directory. Each has its
     /// own journal.
     pub(super) fn volumes(&self) -> Vec<PathBuf> {

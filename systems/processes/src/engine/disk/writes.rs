@@ -26,25 +26,29 @@ impl Engine {
         let has_offset = !matches!(call.number, S::write | S::writev) && offset != u64::MAX;
         let prepared_write =
             self.prepare_write(call, fd as i32, inode, has_offset.then_some(offset), count, rwf_flags)?;
-        let Some(PreparedWrite { byte_range: bytes, is_synchronous }) = prepared_write else {
-            return Ok(Action::PassToKernel);
-        };
-        if bytes.end - bytes.start < count && !is_single_buffer {
+        let Some(write) = prepared_write else { return Ok(Action::PassToKernel) };
+        let accepted_count = write.byte_range.end - write.byte_range.start;
+        if accepted_count < count && !is_single_buffer {
             // A partial vectored write is not emulated, so fail the whole write.
             self.node(call).disk.refused_writes += 1;
             return Err(Errno::ENOSPC.into());
         }
-        if is_synchronous {
-            if let Some(wait_action) = self.wait_for_disk(call) {
-                return Ok(wait_action);
-            }
-            self.node(call).disk.pending_sync_write = Some((inode, bytes));
-            return Ok(call.pass_then(finish_sync_write));
+        if accepted_count < count && !write.is_synchronous {
+            return Ok(call.pass_with_args(|args| args[2] = accepted_count));
         }
-        if bytes.end - bytes.start < count {
-            return Ok(call.pass_with_args(|args| args[2] = bytes.end - bytes.start));
+        Ok(self.pass_write(call, write))
+    }
+
+    /// Lets the kernel execute a write. A synchronous write waits for the disk, and is durable afterward.
+    pub(crate) fn pass_write(&mut self, call: &Call, write: PreparedWrite) -> Action {
+        if !write.is_synchronous {
+            return Action::PassToKernel;
         }
-        Ok(Action::PassToKernel)
+        if let Some(wait_action) = self.wait_for_disk(call) {
+            return wait_action;
+        }
+        self.node(call).disk.pending_sync_write = Some(write);
+        call.pass_then(finish_sync_write)
     }
 
     /// Saves the durable data that a write of `count` bytes is about to overwrite. The write starts at `offset`, or at
@@ -75,7 +79,7 @@ impl Engine {
         let mut byte_range = start..start.saturating_add(count);
         let (now, wall_time) = (self.time.now(), self.wall_time(call));
         let is_full = self.is_on_full_disk(call, &path);
-        let disk = &mut self.node(call).disk;
+        let disk = self.disk_with_file(call.node, inode);
         let content = disk.track(inode, size);
         if is_full {
             byte_range.end = byte_range.end.min(writable_limit(size, content));
@@ -89,7 +93,7 @@ impl Engine {
             .map_err(Error::system("reading a file before an overwrite"))?;
         disk.inodes.record_modified(inode, wall_time);
         let is_synchronous = flags & libc::O_DSYNC != 0 || rwf_flags & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
-        Ok(Some(PreparedWrite { byte_range, is_synchronous }))
+        Ok(Some(PreparedWrite { fd, inode, byte_range, is_synchronous }))
     }
 
     /// Returns whether an open file is on a full disk. In-memory file systems are never full.
@@ -107,9 +111,12 @@ impl Engine {
         let path = call.fd_path(fd as i32);
         let size = fs::metadata(&path).map_err(|_| Errno::EBADF)?.len();
         let (now, is_full) = (self.time.now(), self.is_on_full_disk(call, &path));
-        let disk = &mut self.node(call).disk;
+        let disk = self.disk_with_file(call.node, inode);
         let content = disk.track(inode, size);
         let end = start.saturating_add(length);
+        if call.int_arg(1) & (libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_ZERO_RANGE) != 0 {
+            content.before_zeroing(&path, size, &(start..end), now).map_err(Error::system("freeing disk space"))?;
+        }
         if !is_allocation {
             return Ok(Action::PassToKernel);
         }
@@ -131,9 +138,12 @@ fn writable_limit(size: u64, content: &DurableContent) -> u64 {
 }
 
 /// A write that the engine has prepared for.
+#[derive(Debug)]
 pub(crate) struct PreparedWrite {
+    fd: i32,
+    inode: u64,
     /// The byte range to write, which may be shortened if the disk is full.
-    pub(crate) byte_range: Range<u64>,
+    byte_range: Range<u64>,
     /// Whether the data must be durable when the call returns.
     is_synchronous: bool,
 }
@@ -141,14 +151,14 @@ pub(crate) struct PreparedWrite {
 /// Finishes a synchronous write by marking the written range as durable, subject to disk faults.
 fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> CallResult<i64> {
     let disk = &mut engine.node(call).disk;
-    let Some((inode, byte_range)) = disk.pending_sync_write.take() else { return Ok(result) };
+    let Some(PreparedWrite { fd, inode, byte_range, .. }) = disk.pending_sync_write.take() else { return Ok(result) };
     if result <= 0 {
         return Ok(result);
     }
     disk.sync_count += 1;
     let fault = disk.fault;
     let written_range = byte_range.start..byte_range.start + result as u64;
-    let path = call.fd_path(call.fd());
+    let path = call.fd_path(fd);
     let map_error = || Error::system("syncing a file");
     let file = File::open(path).map_err(map_error())?;
     let size = file.metadata().map_err(map_error())?.len();

@@ -23,8 +23,8 @@ impl Engine {
             registers = arch::with_args(&registers, |args| args[owner_index..][..2].fill(u32::MAX.into()));
         }
         if matches!(call.number, S::truncate | S::ftruncate) {
-            let (path, now) = (self.real_path_of(call)?, self.time.now());
-            self.node(call).disk.before_resize(&path, call.args[1], now)?;
+            let path = self.real_path_of(call)?;
+            self.before_resize(call.node, &path, call.args[1])?;
         }
         Ok(Action::with_callback(registers, finish_attribute_change))
     }

@@ -59,8 +59,8 @@ impl Engine {
                 let max_bytes = copy_args.len.min(max_available_bytes(&call, &copy_args, &source)?);
                 let offset =
                     if copy_args.off_out == 0 { None } else { Some(call.memory().read_u64(copy_args.off_out)?) };
-                self.prepare_write(&call, copy_args.fd_out, target.inode, offset, max_bytes, 0)?;
-                Ok(Action::PassToKernel)
+                let write = self.prepare_write(&call, copy_args.fd_out, target.inode, offset, max_bytes, 0)?;
+                Ok(write.map_or(Action::PassToKernel, |write| self.pass_write(&call, write)))
             }
             DescriptorKind::StdoutPipe => self.write_when_ready(&call, copy_args.fd_out),
             _ if target.nonblocking => Ok(Action::PassToKernel),

@@ -89,6 +89,11 @@ impl Inodes {
         shared.device = metadata.dev();
     }
 
+    /// Returns whether the file with this real inode is in a shared volume.
+    pub(crate) fn is_shared(&self, inode: u64) -> bool {
+        self.shared.as_ref().is_some_and(|shared| shared.borrow().files.contains_key(&inode))
+    }
+
     fn find_shared(&self, device: u64, inode: u64) -> Option<(u64, Times)> {
         let shared = self.shared.as_ref()?.borrow();
         shared.files.get(&inode).copied().filter(|_| shared.device == device)

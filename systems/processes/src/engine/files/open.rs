@@ -146,8 +146,7 @@ impl Engine {
             return Ok(translated_call.action());
         }
         if !creates_file && flags & libc::O_TRUNC != 0 {
-            let now = self.time.now();
-            self.node(call).disk.before_resize(real_path, 0, now)?;
+            self.before_resize(call.node, real_path, 0)?;
         }
         Ok(Action::with_callback(registers, |engine, call, result| {
             engine.finish_open(call, result);

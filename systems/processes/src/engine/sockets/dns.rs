@@ -5,8 +5,8 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use crate::NodeId;
 use crate::engine::Engine;
+use crate::{GapKind, NodeId};
 
 /// The address of the server on each node.
 pub(super) const SERVER_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(127, 0, 0, 11)), 53);
@@ -101,6 +101,10 @@ impl Engine {
             }
         }
         if records.is_empty() {
+            // A name without a dot is more likely a mistake in the name of a service.
+            if question.name.contains('.') && queried_address.is_none() {
+                self.record_gap(client, GapKind::OutsideHost, question.name.clone());
+            }
             return Err(ErrorCode::UnknownName);
         }
         records.retain(|(record_type, _)| [*record_type, TYPE_ANY].contains(&question.record_type));

@@ -74,12 +74,8 @@ impl Engine {
         let done_message = encode_message(libc::NLMSG_DONE as u16, libc::NLM_F_MULTI, &[0; 4]);
         let bytes = entries.into_iter().chain([done_message]).flatten().collect();
         let inbox = self.sockets.inbox(inode).ok_or(Errno::EBADF)?;
-        inbox.push(Message {
-            source_sockaddr: encode_netlink_address(0),
-            destination: None,
-            header: IpHeader::default(),
-            bytes,
-        });
+        let source_sockaddr = encode_netlink_address(0);
+        inbox.push(Message { source_sockaddr, destination: None, header: IpHeader::default(), bytes }, 0, None);
         Ok(request.len())
     }
 }

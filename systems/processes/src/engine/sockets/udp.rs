@@ -11,7 +11,7 @@ use super::dns;
 use super::inbox::{Inbox, Message};
 use super::ports::{Socket, SocketState};
 use crate::engine::{Action, Call, CallResult, Engine};
-use crate::{Event, NodeId};
+use crate::{Event, GapKind, NodeId};
 
 /// The state of a UDP socket.
 #[derive(Debug)]
@@ -159,12 +159,24 @@ impl Engine {
         if to.ip().is_broadcast() && !may_broadcast {
             return Err(Errno::EACCES);
         }
+        let is_broadcast = may_broadcast && to.ip().octets()[3] == u8::MAX;
+        if (to.ip().is_multicast() || is_broadcast) && self.has_remote_receiver(call.node, to.port()) {
+            self.record_gap(call.node, GapKind::DroppedMulticast, to.to_string());
+        }
         if to.ip().is_multicast() || to.ip().is_broadcast() {
             self.report_unsupported_feature(call.node, "multicast");
             return Ok(());
         }
         self.events.push(Event::Datagram { node: call.node, from, to, bytes });
         Ok(())
+    }
+
+    /// Returns whether a node other than `sender` has bound a UDP socket to `port`.
+    fn has_remote_receiver(&self, sender: NodeId, port: u16) -> bool {
+        self.sockets.by_inode.values().any(|socket| match &socket.state {
+            SocketState::Udp(udp) => socket.node != sender && udp.local_address.is_some_and(|own| own.port() == port),
+            _ => false,
+        })
     }
 
     /// Delivers a datagram to the matching socket on a node.
@@ -185,6 +197,7 @@ impl Engine {
     ) -> bool {
         let has_peer = |peer: Option<SocketAddr>| move |socket: &Socket| matches!(&socket.state, SocketState::Udp(datagrams) if datagrams.peer_address == peer);
         let (route, seed) = ((from, to), self.seed);
+        let arrival = (!self.is_local_ip(node, from.ip())).then(|| self.time.now());
         loop {
             let connected_socket = self.sockets.find_receiver(node, route, seed, has_peer(Some(from)));
             let receiver = connected_socket.or_else(|| self.sockets.find_receiver(node, route, seed, has_peer(None)));
@@ -199,7 +212,8 @@ impl Engine {
                 header,
                 bytes: bytes.to_vec(),
             };
-            if socket.inbox().is_some_and(|inbox| inbox.push(message)) {
+            let buffer_bytes = socket.options.int_value(libc::SOL_SOCKET, libc::SO_RCVBUF) as usize;
+            if socket.inbox().is_some_and(|inbox| inbox.push(message, buffer_bytes, arrival)) {
                 self.nodes[node.0].needs_readiness_check = true;
                 return true;
             }

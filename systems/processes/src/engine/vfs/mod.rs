@@ -22,6 +22,7 @@
 //! | `project_files` | Hides the bytecode and the interpreter paths that differ between checkouts. |
 //! | `layers` | Lists the directories that store a node's files. |
 //! | `shared_volumes` | Provides the directories that several nodes share. |
+//! | `volume_copies` | Notices when nodes depend on a volume that they do not share. |
 //! | `landlock` | Makes the kernel refuse any write to the host that the engine misses. |
 
 mod copy_up;
@@ -32,6 +33,7 @@ mod lookup;
 mod project_files;
 mod resolve;
 mod shared_volumes;
+mod volume_copies;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +49,7 @@ use crate::{PROJECT_DIRECTORY, Program};
 
 pub(crate) use self::copy_up::{Access, CopiedFiles};
 pub(crate) use self::resolve::{Caller, FinalLink, ResolvedPath};
+pub(crate) use self::volume_copies::VolumeCopy;
 
 /// The path at which programs see their node's directory.
 pub(crate) const NODE_DIR: &str = "/node";

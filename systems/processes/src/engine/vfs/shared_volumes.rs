@@ -1,7 +1,7 @@
 //! Directories that several nodes of a cluster share, like a Docker volume that several containers mount.
 //!
 //! All volumes are below one mount point, whose private layer is the same for every node that uses a volume. That layer
-//! is not part of any node's disk, so storage faults do not affect it.
+//! is not part of any node's disk, so the only storage fault that affects it is a power loss.
 
 use std::os::unix::fs::symlink;
 use std::path::{Component, Path, PathBuf};

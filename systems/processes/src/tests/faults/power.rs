@@ -103,6 +103,54 @@ open('emptied', 'w').write('n')";
 }
 
 #[test]
+fn the_size_of_a_file_does_not_make_its_changes_durable() {
+    let write_script = "
+large = write('large', b'old')
+for _ in range(257): os.write(large, bytes(1 << 20))
+os.ftruncate(file('sparse'), 1 << 32)
+for name in 'cut', 'punched': write(name, b'old' * (6 << 20))
+maps = [mmap.mmap(file(name), 0) for name in ('large', 'sparse')]
+os.sync()
+maps[1][:3] = b'old'
+maps[1].flush()
+for memory in maps: memory[:3] = b'new'
+os.truncate('cut', 0)
+libc.fallocate(file('punched'), 3, ctypes.c_long(0), ctypes.c_long(4096))";
+    let read_script = "print(*(os.read(file(name), 3).decode() for name in ('large', 'sparse', 'cut', 'punched')))";
+    assert_after_power_loss(0, write_script, read_script, "old old old old");
+}
+
+#[test]
+fn the_number_of_directory_changes_does_not_make_them_durable() {
+    let write_script = "for number in range(1100): os.symlink('a', f'{number}')";
+    let output = run_power_loss_with_faults(0, &[(5, DiskFault::default())], write_script, "print(os.listdir('.'))");
+    assert_eq!(output, "[]\n");
+}
+
+#[test]
+fn a_write_to_a_mapping_is_durable_after_a_minute_but_not_at_once() {
+    let write_script = "
+os.ftruncate(file('map'), 6)
+memory = mmap.mmap(file('map'), 6)
+memory[:3] = b'old'
+time.sleep(70)
+memory[3:] = b'new'";
+    assert_eq!(
+        run_power_loss_with_faults(0, &[(71, DiskFault::default())], write_script, "print(read('map'))"),
+        "old\n"
+    );
+}
+
+#[test]
+fn a_copy_to_a_synchronous_file_is_durable() {
+    let write_script = "
+target = file('target', os.O_DSYNC)
+sync()
+os.sendfile(target, write('source', b'text'), 0, 4)";
+    assert_after_power_loss(0, write_script, "print(read('target'))", "text");
+}
+
+#[test]
 fn a_synced_truncation_is_durable() {
     let write_script = "
 for name in 'fsync', 'O_DSYNC', 'grown': os.fsync(write(name, b'old' * 5000))

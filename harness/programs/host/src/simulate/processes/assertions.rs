@@ -112,7 +112,7 @@ impl AssertionCapture {
                     let inconclusive = Some(Inconclusive::Discarded(format!("{node}: {reason}")));
                     let record = CheckRecord::new(CheckKind::AlwaysOrUnreachable, "every assertion is readable");
                     record_check(&CheckRecord { is_assertion: true, inconclusive, ..record });
-                    warn(&format!("{node} wrote an invalid record to {OUTPUT_FILE_NAME}, which was skipped: {reason}"));
+                    tracing::warn!("{node} wrote an invalid record to {OUTPUT_FILE_NAME}: {reason}");
                 }
             }
         }

@@ -15,7 +15,9 @@ use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
 use netsplit_core::recording::log::with_host;
 use netsplit_core::recording::{MonotonicReading, Recording};
 use netsplit_nemesis::inject::Machine;
-use netsplit_processes::{Carrier, Cluster, End, Engine, Error, Event, InitialEntry, Program, RealTime, Refusal};
+use netsplit_processes::{
+    Carrier, Cluster, End, Engine, Error, Event, GapKind, InitialEntry, Program, RealTime, Refusal,
+};
 use netsplit_programs::node_kinds::InstalledPrograms;
 use netsplit_programs::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use netsplit_programs::stdio_protocol::StdioProtocol;
@@ -35,6 +37,7 @@ use super::output_limits::{self, StdoutMeter};
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
 use super::{ProgramError, platform_support, portability};
+use crate::secrets::Secrets;
 use crate::simulate::cache::CacheEntry;
 use crate::simulate::run::{Observations, Purpose};
 
@@ -79,6 +82,8 @@ pub(super) struct ProgramsState {
     pub(super) recovery_watch: super::RecoveryWatch,
     /// Limits the output of all programs that netsplit has to buffer.
     pub(super) output_rate_limit: RateLimit,
+    /// Masks the notices that are printed before the run ends.
+    pub(super) secrets: Rc<Secrets>,
     _dir: RunDir,
 }
 
@@ -136,6 +141,7 @@ impl Programs {
         case: &Case,
         machines: &BTreeMap<String, Machine>,
         purpose: Purpose,
+        secrets: Rc<Secrets>,
     ) -> Result<Option<Programs>, ProgramError> {
         let Some(installed_programs) = InstalledPrograms::for_case(case)? else { return Ok(None) };
         let InstalledPrograms {
@@ -207,6 +213,7 @@ impl Programs {
             pace_monitor: SlowdownMonitor::new(),
             recovery_watch: super::RecoveryWatch::new(case),
             output_rate_limit: RateLimit::new(MAX_BYTES_PER_SECOND),
+            secrets,
             _dir: dir,
         };
         if let Some(config) = config.filter(|_| case.settings().has_services) {
@@ -242,9 +249,9 @@ impl Programs {
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
     }
 
-    /// Adds to a recording the host files that the programs have read, their exits, timers, counters and `PATH` values,
-    /// and the lines that they have printed, in chronological order.
-    pub(crate) fn add_to_recording(&self, recording: &mut Recording) {
+    /// Adds to a recording the host files that the programs have read, their exits, timers, counters, gaps and `PATH`
+    /// values, and the lines that they have printed, in chronological order.
+    pub(crate) fn add_to_recording(&self, plan: &Plan, recording: &mut Recording) -> Result<(), ProgramError> {
         let state = &mut *self.0.borrow_mut();
         recording.files_read = state.files_read();
         recording.statuses = state.exit_statuses.clone();
@@ -256,6 +263,8 @@ impl Programs {
         annotations.program_output =
             state.nodes.iter_mut().flat_map(|node| std::mem::take(&mut node.log.lines)).collect();
         annotations.program_output.sort_by_key(|line| line.time);
+        annotations.gaps = state.engine.gaps(plan.main_phase().start)?;
+        Ok(())
     }
 
     /// Removes and returns what a probe has observed.
@@ -364,6 +373,7 @@ impl ProgramsState {
             node.is_preparing = node.prepare_program.is_some();
             self.create_initial_files(node_index)?;
         }
+        self.add_volume_copies(node_index);
         self.start_current_program(node_index)
     }
 
@@ -463,6 +473,7 @@ impl ProgramsState {
             {
                 let name = &self.nodes[node.0].name;
                 with_host(name, || tracing::warn!("{to} is not in the cluster, so the connection fails"));
+                self.engine.record_gap(node, GapKind::OutsideHost, to.to_string());
                 self.engine.refuse(end, Refusal::Unreachable);
             }
             Event::Exited { node, status } => self.handle_exit(node.0, status),

@@ -4,9 +4,11 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use console::strip_ansi_codes;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log::{now, with_host};
+use netsplit_diagnosis::crashes::EXIT_WINDOW;
 use netsplit_diagnosis::exit_status::describe_status;
 use netsplit_diagnosis::stack_trace::StackTrace;
 use netsplit_programs::program_output::LineBuffer;
@@ -31,6 +33,9 @@ const CHUNK_BYTES: usize = 8 << 10;
 /// The number of log lines that are quoted to explain an exit.
 const EXIT_REASON_LINES: usize = 3;
 
+/// The number of lines beyond the log limit that are kept in case the program exits.
+const MAX_OMITTED_LINES: usize = 1000;
+
 /// The number of lines that are searched for a stack trace after an exit.
 const MAX_TRACE_LINES: usize = 60;
 
@@ -52,6 +57,8 @@ pub(super) struct LogFile {
     logged_bytes: usize,
     logged_lines: usize,
     buffer: LineBuffer,
+    /// The last lines beyond the log limit, with their times. Only they can show that an exit was a crash.
+    omitted_lines: VecDeque<(Duration, String)>,
     /// The last lines, which may hold a stack trace or the reason for an exit.
     trace_lines: VecDeque<String>,
     /// The innermost frame of the stack trace that preceded the most recent exit.
@@ -74,6 +81,7 @@ impl LogFile {
             logged_bytes: 0,
             logged_lines: 0,
             buffer: LineBuffer::new(MAX_LINE_BYTES),
+            omitted_lines: VecDeque::new(),
             trace_lines: VecDeque::new(),
             error_location: None,
             error_context: (Vec::new(), 0),
@@ -150,14 +158,17 @@ impl LogFile {
                 });
             } else {
                 with_host(node, || tracing::info!("{line}"));
-                self.lines.push(OutputLine {
-                    time: netsplit_core::recording::log::now(),
-                    host: node.into(),
-                    text: line.into(),
-                });
+                self.lines.push(OutputLine { time: now(), host: node.into(), text: line.into() });
             }
         }
-        self.remember_line(line.chars().take(MAX_REASON_LINE_CHARS).collect());
+        let excerpt: String = line.chars().take(MAX_REASON_LINE_CHARS).collect();
+        if self.is_over_limit() {
+            if self.omitted_lines.len() == MAX_OMITTED_LINES {
+                self.omitted_lines.pop_front();
+            }
+            self.omitted_lines.push_back((now(), excerpt.clone()));
+        }
+        self.remember_line(excerpt);
     }
 
     /// Remembers a line in case it is needed to explain an exit.
@@ -182,6 +193,10 @@ impl LogFile {
         self.copy_new_lines(node);
         let partial_line = self.buffer.take_partial_line();
         self.record_line(node, &partial_line);
+        for (_, line) in self.omitted_lines.drain(..).filter(|(time, _)| *time + EXIT_WINDOW >= now()) {
+            with_host(node, || tracing::info!("{line}"));
+        }
+
         let status_text = format_status(status);
         let output = self.last_lines();
         let trace_lines: Vec<&str> = self.trace_lines.iter().map(String::as_str).collect();

@@ -75,11 +75,11 @@ impl MachineState {
         is_preparing: bool,
     ) -> Result<(), Error> {
         if std::mem::replace(&mut self.is_preparing, is_preparing) && !is_preparing {
-            engine.sync_disk(node);
+            engine.sync_disk(node)?;
         }
         if self.needs_startup_sync && engine.now() >= self.main_phase_start {
             self.needs_startup_sync = false;
-            engine.sync_disk(node);
+            engine.sync_disk(node)?;
         }
         let is_paused = self.machine.pause_gate.is_paused();
         if std::mem::replace(&mut self.is_paused, is_paused) != is_paused {

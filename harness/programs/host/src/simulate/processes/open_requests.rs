@@ -26,8 +26,8 @@ const CLOSE_ONE_IN: u64 = 4;
 /// The maximum number of connections that are held open at a time.
 const MAX_OPEN_REQUESTS: usize = 64;
 
-/// The number of bytes of a request that are kept. A request with a longer head is not watched.
-const MAX_HEAD_BYTES: usize = 4096;
+/// The number of bytes of a request that are kept. A request with a longer head, which servers reject, is not watched.
+const MAX_HEAD_BYTES: usize = 64 << 10;
 
 /// The maximum length of a request's method and path in a finding, in characters.
 const MAX_LINE_CHARS: usize = 200;

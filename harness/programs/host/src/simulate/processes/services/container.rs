@@ -113,6 +113,14 @@ impl ProgramsState {
         Ok(())
     }
 
+    /// Tells the engine which directories of a node stand in for a volume that it cannot share.
+    pub(crate) fn add_volume_copies(&mut self, node_index: usize) {
+        let Some(service) = self.services.nodes.get(&node_index) else { return };
+        for (path, volume) in &service.definition.volume_copies {
+            self.engine.add_volume_copy(self.nodes[node_index].id, *volume, Path::new(path));
+        }
+    }
+
     /// Discards what a container loses in a restart: its process IDs, its shared memory and its tmpfs mounts.
     pub(crate) fn reset_container(&mut self, node_index: usize) -> Result<(), Error> {
         let (node, service) = (&self.nodes[node_index], self.services.nodes.get(&node_index));

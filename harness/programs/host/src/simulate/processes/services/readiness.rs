@@ -127,7 +127,7 @@ impl Programs {
                         "the health check of `{name}` needs `{program}`, which is not installed; netsplit only waits \
                          until the service is running"
                     );
-                    return warn_once(&name, &message);
+                    return warn_once(&name, &self.0.borrow().secrets.masked(&message));
                 }
                 Health::Failed(reason) => reason,
             };
@@ -140,7 +140,7 @@ impl Programs {
                 }
                 if !node.needs_health_check && first_attempt.elapsed() >= MAX_OPTIONAL_CHECK_TIME {
                     let message = format!("`{name}` fails its health check ({reason}); no service waits for the check");
-                    return warn_once(&name, &message);
+                    return warn_once(&name, &state.secrets.masked(&message));
                 }
                 node.health_error = Some(reason);
             }
