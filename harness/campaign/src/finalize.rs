@@ -1,6 +1,7 @@
 //! Turns a campaign's finished runs into findings and output files. Single-machine campaigns and merged campaigns share
 //! this code.
 
+use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -8,7 +9,7 @@ use netsplit_diagnosis::checks::goals::describe_unreached_marks;
 
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;
-use crate::execution::directory::{self, FINDING_FILE, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
+use crate::execution::directory::{self, FINDING_FILE, JOURNAL_FILE, RESULTS_FILE, SUMMARY_FILE, write_atomic};
 use crate::execution::journal;
 use crate::execution::pool::Pool;
 use crate::execution::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
@@ -18,12 +19,10 @@ use crate::findings::assessments::Assessments;
 use crate::findings::changes::EarlierCampaign;
 use crate::findings::code::Code;
 use crate::findings::known_issues::KnownIssue;
-use crate::findings::occurrences::Occurrences;
 use crate::findings::outcome::{CampaignDiff, KnownBugs, MissingParts, Outcome};
 use crate::findings::{self, Finding, FirstRun, PendingFinding, triggers};
-use crate::jobs::{Jobs, JobsError};
-use crate::output::runs_table::RunsTable;
-use crate::output::{coverage, github, junit, page, summary};
+use crate::jobs::Jobs;
+use crate::output::{coverage, reports};
 use crate::plan::to_millis;
 use crate::regressions::{Regression, RegressionStatus};
 use crate::specification::spec::{RunParams, Spec};
@@ -94,15 +93,12 @@ impl Finalizer<'_> {
             let starts_findings = std::mem::take(&mut is_first_batch);
             let shrink = |run: &PendingFinding| {
                 let may_be_finding =
-                    starts_findings || known_issues.iter().any(|issue| issue.signature == run.signature.to_string());
+                    starts_findings || known_issues.iter().any(|issue| issue.has_signature(&run.signature));
                 shrinker.load_or_shrink(run, if may_be_finding { "findings" } else { "triggers" }, shrink_count)
             };
-            match jobs.try_map(pending, shrink) {
-                Ok(shrunk_findings) => Ok(shrunk_findings),
-                Err(JobsError::Failed(error)) => Err(error),
-                // After a stop, no new search runs. This only loads the findings that were shrunk before the stop.
-                Err(JobsError::Stopped { .. }) => pending.iter().map(shrink).collect(),
-            }
+            // After a stop, no new search runs. The fallback only loads the findings that were shrunk before the stop.
+            let shrunk_findings = jobs.try_map(pending, |run| Ok::<_, Infallible>(shrink(run)));
+            Ok::<_, CampaignError>(shrunk_findings.unwrap_or_else(|_| pending.iter().map(shrink).collect()))
         })?;
         let (mut all_findings, other_triggers) = triggers::combine(all_triggers, known_issues);
         let mut baseline = if spec.shard.is_partial() {
@@ -131,7 +127,7 @@ impl Finalizer<'_> {
             outcome.guesses.push(REPETITION_WARNING.to_owned());
         }
         outcome.commit = self.code.commit;
-        let coverage = coverage::tables(&outcome, &journal_path)?;
+        let coverage = reports::attempt(|| Ok(coverage::tables(&outcome, &journal_path)?));
         if spec.cluster.is_none() && !self.require_coverage && !outcome.never_observed.is_empty() {
             outcome.guesses.push(describe_unreached_marks(&std::mem::take(&mut outcome.never_observed)));
         }
@@ -152,8 +148,7 @@ impl Finalizer<'_> {
             session.write(dir)?;
         }
         let assessments = Assessments::read(dir)?;
-        write_atomic(dir, directory::PAGE_FILE, &page::render(&outcome, &other_triggers, &assessments, &coverage))?;
-        write_summaries(dir, &outcome, &other_triggers, &assessments)?;
+        reports::write_all(dir, &mut outcome, &other_triggers, &assessments, coverage);
         if let Some(reason) = interruption_reason {
             let summary_file = dir.join(SUMMARY_FILE);
             let message =
@@ -186,7 +181,7 @@ impl Finalizer<'_> {
                 ..shrinker
             };
             baseline.repair(spec, repairs.path(), |run, batch_size| {
-                shrinker.load_or_shrink(run, "findings", batch_size).ok().filter(|finding| finding.shrunk.is_some())
+                Some(shrinker.load_or_shrink(run, "findings", batch_size)).filter(|finding| finding.shrunk.is_some())
             });
         }
         // A recheck decides the verdict, so the time budget does not end it.
@@ -196,7 +191,7 @@ impl Finalizer<'_> {
         baseline.compare(spec, dir, known_issues, is_conclusive, findings, |file, finding| {
             if let Some(difference) = &other_checkout {
                 let why = format!("this checkout is not the code that the runs tested: {difference}");
-                return Regression { file: String::new(), kept: RegressionStatus::Unreached, why };
+                return Regression::new(String::new(), RegressionStatus::Unreached, why);
             }
             on_event(Event::TriesAgain(finding));
             // A recheck runs under the name that its capsule has.
@@ -208,27 +203,6 @@ impl Finalizer<'_> {
         })
     }
 }
-
-fn write_summaries(
-    dir: &Path,
-    outcome: &Outcome,
-    triggers: &triggers::OtherTriggers,
-    assessments: &Assessments,
-) -> Result<()> {
-    let issues_dir = dir.join("issues");
-    for (issue, number) in github::issues(outcome, triggers, usize::MAX).iter().zip(1..) {
-        directory::create_dir(&issues_dir)?;
-        write_atomic(&issues_dir, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
-    }
-    write_atomic(dir, directory::TRIGGERS_FILE, &untrusted::pretty_json(triggers))?;
-    RunsTable::from_journal(dir)?.write(dir).map_err(|error| CampaignError::Files(dir.join(RUNS_FILE), error))?;
-    let occurrences = Occurrences::read(&dir.join(JOURNAL_FILE))?;
-    write_atomic(dir, "junit.xml", &junit::render(outcome, &occurrences, assessments.session.as_ref()))?;
-    write_atomic(dir, SUMMARY_FILE, &summary::render(outcome, triggers, assessments))
-}
-
-/// The file name of the human-readable summary.
-const SUMMARY_FILE: &str = "summary.md";
 
 /// Shrinks the first run of each finding.
 struct FindingShrinker<'a> {
@@ -246,23 +220,25 @@ struct FindingShrinker<'a> {
 impl FindingShrinker<'_> {
     /// Returns the finding for a pending run, reusing a saved result if there is one. `batch_size` is the number of
     /// searches that share the time budget.
-    fn load_or_shrink(&self, pending: &PendingFinding, parent: &str, batch_size: usize) -> Result<Finding> {
+    fn load_or_shrink(&self, pending: &PendingFinding, parent: &str, batch_size: usize) -> Finding {
         let dir_name = format!("{parent}/{}", pending.dir_name());
         let finding_dir = self.dir.join(&dir_name);
         if let Some(finding) = load_saved_finding(&finding_dir, pending) {
-            return Ok(finding);
+            return finding;
         }
         for source_dir in self.shard_dirs.iter().map(|dir| dir.join(&dir_name)).filter(|_| pending.is_shrunk) {
-            if let Some(finding) = load_saved_finding(&source_dir, pending) {
-                directory::copy_files(&source_dir, &finding_dir)?;
-                return Ok(finding);
+            if let Some(finding) = load_saved_finding(&source_dir, pending)
+                && directory::copy_files(&source_dir, &finding_dir).is_ok()
+            {
+                return finding;
             }
         }
         let finding = self.shrink(pending, &dir_name, batch_size);
         if finding.folder.is_some() {
-            write_atomic(&finding_dir, FINDING_FILE, &untrusted::pretty_json(&finding))?;
+            // This file only saves a second search. The results have the finding too.
+            let _best_effort = write_atomic(&finding_dir, FINDING_FILE, &untrusted::pretty_json(&finding));
         }
-        Ok(finding)
+        finding
     }
 
     /// Returns the parameters of a run, with the date of the shard that executed it.
@@ -324,7 +300,7 @@ impl FindingShrinker<'_> {
 pub(super) fn recording_request(run: &PendingFinding, params: RunParams, dir: &Path, name: &str) -> ShrinkRequest {
     ShrinkRequest {
         draw: params,
-        without_faults: run.families.is_empty(),
+        families: run.families.clone(),
         signature: run.signature.clone(),
         most: 0,
         most_ms: None,

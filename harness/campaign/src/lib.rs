@@ -15,6 +15,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`mod@run`] | Executes a campaign from the first run to the outcome. |
+//! | `narrowing` | Repeats each failed run with fewer faults. |
 //! | [`merge`] | Combines the results of several shards. |
 //! | `finalize`, `event` | Shrink the failures, write the output files and report progress, for a campaign or a merge. |
 //! | [`exercises`] | Defines the campaigns that grade a student's exercise. |
@@ -34,6 +35,7 @@ mod finalize;
 pub mod findings;
 pub mod jobs;
 pub mod merge;
+mod narrowing;
 pub mod output;
 pub mod run;
 pub mod specification;

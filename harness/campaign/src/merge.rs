@@ -23,14 +23,13 @@ use crate::{CampaignError, Result, untrusted};
 
 /// Merges `shard_dirs` into the directory `output_dir`. `known_issues` lists the known issues.
 ///
-/// The outcome names any missing shards. It also lists the changes since the campaign in the directory `baseline`,
-/// which
-/// defaults to the previous campaign in the same location.
+/// The outcome names any missing shards. It also lists the changes since the campaigns in `baseline`, oldest first. The
+/// default is the previous campaign in the same location.
 pub fn merge(
     shard_dirs: &[PathBuf],
     output_dir: &Path,
     known_issues: Vec<KnownIssue>,
-    baseline: Option<&Path>,
+    baseline: &[PathBuf],
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
 ) -> Result<Outcome> {
@@ -51,7 +50,7 @@ pub fn merge(
         let message = format!("{} is one of the shards; choose a different --out", output_dir.display());
         return Err(CampaignError::Unusable(message));
     }
-    let baseline = baseline.map(EarlierCampaign::read_baseline).transpose()?;
+    let baseline = EarlierCampaign::read_baseline(baseline)?;
     let _lock = lock_dir(output_dir)?;
     archives::archive(output_dir)?;
     let _claim = directory::claim(output_dir)?;
@@ -129,13 +128,13 @@ fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>)> {
     for dir in other_dirs {
         let mut spec = directory::read_spec(dir)?;
         let shard = std::mem::take(&mut spec.shard);
-        if shards.iter().any(|(existing, _)| existing.index() == shard.index()) {
-            return Err(CampaignError::at(dir, format!("shard {shard} was given twice")));
-        }
-
         if !campaign.is_same_as(&spec) || shard.count() != first_shard.count() {
             let reason = format!("this shard and {} belong to different campaigns", first_dir.display());
             return Err(CampaignError::at(dir, reason));
+        }
+
+        if shards.iter().any(|(existing, _)| existing.index() == shard.index()) {
+            return Err(CampaignError::at(dir, format!("shard {shard} was given twice")));
         }
 
         // Shards that started on different days have no common date. Each capsule has its own.

@@ -21,6 +21,7 @@ use crate::findings::known_issues::KnownIssue;
 use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
 use crate::findings::{MAX_SHRUNK_SIGNATURES, PendingFinding};
 use crate::jobs::Jobs;
+use crate::narrowing::narrow_findings;
 use crate::plan::seeds;
 use crate::regressions::{self, Regression, RegressionStatus};
 use crate::report::format_count;
@@ -47,8 +48,8 @@ pub struct Campaign {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct RunOptions {
-    /// The directory of the campaign to compare with. Defaults to the previous campaign in the same location.
-    pub baseline: Option<PathBuf>,
+    /// The campaigns to compare with, oldest first. Defaults to the previous campaign in the same location.
+    pub baseline: Vec<PathBuf>,
     /// Whether the campaign may pass although a `sometimes` condition was never true.
     pub ignore_sometimes: bool,
     /// Whether the campaign is inconclusive if no run reaches one of the marks of a Rust system.
@@ -76,7 +77,7 @@ impl Campaign {
     /// must therefore be `netsplit::main`.
     pub fn run(&self, options: &RunOptions, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome> {
         let Campaign { spec, folder: dir, .. } = self;
-        let baseline = options.baseline.as_deref().map(EarlierCampaign::read_baseline).transpose()?;
+        let baseline = EarlierCampaign::read_baseline(&options.baseline)?;
         let clock = BudgetClock::new(spec);
         let _lock = lock_dir(dir)?;
         let code = Code::current(spec);
@@ -93,7 +94,7 @@ impl Campaign {
         // Only the first shard replays the regression tests.
         let regressions = self.regressions.as_deref().filter(|_| spec.shard.index() == 1);
         let regressions =
-            regressions.map_or(Ok(Vec::new()), |dir| run_regression_tests(dir, spec, &clock, jobs, on_event))?;
+            regressions.map_or(Ok(Vec::new()), |dir| run_regression_tests(dir, self, &clock, jobs, on_event))?;
         let (ending, run_count) = execute_runs(self, open_journal, options, &clock, jobs, on_event)?;
         session.ending = ending;
         journal::sort(&dir.join(JOURNAL_FILE))?;
@@ -180,7 +181,7 @@ fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal> 
 
 fn run_regression_tests(
     dir: &Path,
-    spec: &Spec,
+    Campaign { spec, accepted: known_issues, .. }: &Campaign,
     clock: &BudgetClock,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
@@ -190,7 +191,8 @@ fn run_regression_tests(
     let pool = Pool::new(spec.limits, &should_stop);
     on_event(Event::Replays(dir, files.len()));
     let replay = |file: &PathBuf| {
-        let regression = skip_if_unrelated(spec, file, pool.replay(file, jobs.at_a_time));
+        let regression = skip_if_unrelated(spec, file, pool.replay(file, jobs.at_a_time))
+            .reject_untracked_failures(|signature| known_issues.iter().any(|issue| issue.tracks(signature)));
         on_event(Event::Replayed(file, &regression));
         regression
     };
@@ -234,12 +236,17 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
 
 /// Returns whether a run did not finish, or has a finding whose signature no known issue has.
 fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
-    let is_new = |run: &PendingFinding| known_issues.iter().all(|issue| issue.signature != run.signature.to_string());
+    let is_new = |run: &PendingFinding| !known_issues.iter().any(|issue| issue.has_signature(&run.signature));
     !matches!(record.ended, RunOutcome::Judged(_)) || PendingFinding::from_record(record).iter().any(is_new)
 }
 
 /// Executes a run. If its faults made it test nothing, the first replacement that tests something takes its place.
-fn execute_or_replace(pool: &Pool<'_>, spec: &Spec, task: &Task) -> Option<AssessedRecord> {
+fn execute_or_replace(
+    pool: &Pool<'_>,
+    spec: &Spec,
+    known_issues: &[KnownIssue],
+    task: &Task,
+) -> Option<AssessedRecord> {
     let original = pool.execute_and_assess(task)?;
     let replacements = spec.replacements(task).map(|task| pool.execute_and_assess(&task).ok_or(()));
     let mut entry = seeds::replace_if_wasted(original, replacements, AssessedRecord::is_wasted).ok()?;
@@ -247,7 +254,17 @@ fn execute_or_replace(pool: &Pool<'_>, spec: &Spec, task: &Task) -> Option<Asses
     if let Some(assessment) = &mut entry.assessment {
         assessment.replacements = u64::from(entry.record.seed != task.draw.seed);
     }
+    narrow_findings(&mut entry.record, spec, known_issues, pool);
     Some(entry)
+}
+
+/// Returns whether to write a run to the journal, after the earlier runs have led to `ending`.
+///
+/// A resumed campaign would skip a gap in the journal, so the runs after a stopped run are discarded. But the end of the
+/// budget can abandon a slow run long after later runs have failed, and the campaign must not pass without them.
+fn is_kept(record: &RunRecord, ending: Ending, is_budget_spent: bool) -> bool {
+    let has_failed = record.has_finding() || record.ended.failure_kind().is_some();
+    ending == Ending::Completed || is_budget_spent && has_failed
 }
 
 /// Executes the remaining runs in parallel and writes them to the journal in order. Returns what ended the runs, and
@@ -275,15 +292,17 @@ fn execute_runs(
         remaining.positions(),
         |position| match spec.task(remaining.number_at(position)) {
             _ if clock.should_stop_runs(has_findings.load(Ordering::Relaxed)) => TaskResult::Stopped,
-            Some(task) => execute_or_replace(&pool, spec, &task)
+            // An interruption may have cut the repetitions of a run short, so a resumed campaign executes that run again.
+            Some(task) => execute_or_replace(&pool, spec, known_issues, &task)
+                .filter(|_| !(jobs.stop)())
                 .map_or(TaskResult::Stopped, |entry| TaskResult::Completed(Box::new(entry))),
             None => TaskResult::OtherShard,
         },
         |_, result| {
             match result {
                 TaskResult::OtherShard => {}
-                // Discard results that follow a stopped run or a failed write, so that the journal has no gaps.
-                TaskResult::Completed(_) if ending != Ending::Completed || write_error.is_some() => {}
+                TaskResult::Completed(entry)
+                    if write_error.is_some() || !is_kept(&entry.record, ending, clock.is_expired()) => {}
                 TaskResult::Stopped => ending = ending.max(Ending::Budget),
                 TaskResult::Completed(entry) => {
                     // If the campaign never gets to shrink a failure, the next campaign needs this recording to check it.
@@ -318,4 +337,17 @@ fn execute_runs(
         ending = Ending::Interrupted;
     }
     Ok((ending, completed_runs))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::specification::spec::Cell;
+
+    #[test]
+    fn a_failure_after_an_abandoned_run_is_kept_if_the_budget_is_spent() {
+        let cell = Cell::new("redis", "set", "none");
+        let record = RunRecord { number: 9, canary: false, cell, seed: 0, ended: RunOutcome::Hung { seconds: 1 } };
+        assert_eq!([true, false].map(|is_spent| is_kept(&record, Ending::Budget, is_spent)), [true, false]);
+    }
 }

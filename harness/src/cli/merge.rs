@@ -50,7 +50,7 @@ pub(super) fn merge(arguments: &Arguments) -> Result<u8> {
         &arguments.shards,
         out_dir,
         regression_tests::read_known_issues(arguments.accepted.as_deref())?,
-        baseline.as_ref().map(|baseline| baseline.dir.as_path()),
+        &baseline.dirs,
         &jobs,
         &mut outputs::print_event,
     )?;

@@ -179,7 +179,7 @@ fn each_stage_of_a_comparison_uses_only_earlier_stages() {
 fn each_stage_of_a_campaign_uses_only_earlier_stages() {
     let shared = ["counterexamples", "jobs", "statistics", "sweep_error"];
     let stages = ["specification", "execution", "findings", "output"];
-    let drivers = ["event", "finalize", "run", "merge", "exercises"];
+    let drivers = ["event", "finalize", "narrowing", "run", "merge", "exercises"];
     let imports = import_graph("campaign");
     assert!(imports["output"].contains("findings"), "{imports:?}");
 

@@ -28,6 +28,8 @@ pub(crate) const SESSION_FILE: &str = "session.json";
 pub(crate) const FINDING_FILE: &str = "finding.json";
 /// The table that has one row for each run.
 pub const RUNS_FILE: &str = "runs.csv";
+/// The human-readable summary.
+pub(crate) const SUMMARY_FILE: &str = "summary.md";
 /// The campaign's HTML page.
 pub const PAGE_FILE: &str = "index.html";
 /// The campaign's remaining files and directories.
@@ -40,7 +42,7 @@ pub(crate) const OTHER_ENTRIES: [&str; 10] = [
     "findings",
     "issues",
     "junit.xml",
-    "summary.md",
+    SUMMARY_FILE,
     JOURNAL_FILE,
 ];
 

@@ -1,5 +1,6 @@
 //! A pool of worker processes. Each worker executes one run at a time.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Mutex;
 
@@ -34,17 +35,31 @@ impl Pool<'_> {
     /// pool was stopped.
     pub(crate) fn execute_and_assess(&self, task: &Task) -> Option<AssessedRecord> {
         let mut entry = self.run(task, false)?;
+        let has_finding = entry.record.has_finding();
         if let RunOutcome::Judged(summary) = &mut entry.record.ended
             && task.again
         {
-            let rerun = self.run(task, true)?;
-            let RunOutcome::Judged(rerun_summary) = rerun.record.ended else { return Some(rerun) };
+            let rerun_summary = match self.run(task, true) {
+                Some(AssessedRecord { record: RunRecord { ended: RunOutcome::Judged(summary), .. }, .. }) => summary,
+                // A repetition that does not finish must not replace a finding.
+                _ if has_finding => return Some(entry),
+                unfinished => return unfinished,
+            };
             match Deployment(task.draw.cluster.as_ref()).random_address_warning() {
                 Some(warning) if rerun_summary.digest != summary.digest => summary.guesses.extend([warning.to_owned()]),
                 _ => summary.again = Some(rerun_summary.digest),
             }
         }
         Some(entry)
+    }
+
+    /// Repeats a run with only the faults of `families`, and returns the signatures of its findings. A run that does not
+    /// finish has none.
+    pub(crate) fn signatures_under(&self, params: &RunParams, families: &BTreeSet<String>) -> Vec<Signature> {
+        match self.send(&Request::RunUnder(params.clone(), families.clone()), false) {
+            Ok(Reply::Ran(run)) => run.found.iter().map(|finding| finding.signature(&params.cell.system)).collect(),
+            _ => Vec::new(),
+        }
     }
 
     /// Replays a regression test, executing up to `jobs` runs in parallel.
@@ -64,7 +79,7 @@ impl Pool<'_> {
             Err(error @ WorkerError::Stopped) => (RegressionStatus::Unreached, error.to_string()),
             Err(error) => (RegressionStatus::Stale, error.to_string()),
         };
-        Regression { file: regressions::file_name(file), kept: status, why: reason }
+        Regression::new(regressions::file_name(file), status, reason)
     }
 
     fn run(&self, task: &Task, fresh_worker: bool) -> Option<AssessedRecord> {
@@ -87,7 +102,12 @@ impl Pool<'_> {
         };
 
         let RunParams { cell, seed, .. } = task.draw.clone();
-        let record = RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome };
+        let mut record = RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome };
+        // Such a name would make the whole journal unreadable.
+        if let Some(name) = record.find_invalid_name() {
+            let why = format!("its finding has the name `{}`; use only letters, digits and `-`", name.escape_debug());
+            record.ended = RunOutcome::NotRun { why };
+        }
         Some(AssessedRecord { record, assessment, coverage })
     }
 

@@ -26,6 +26,8 @@ const LINE_PREFIX: &str = "netsplit campaign-worker: ";
 pub enum Request {
     /// Executes a run and returns its summary.
     Run(RunParams),
+    /// Like `Run`, but keeps only the faults of these families.
+    RunUnder(RunParams, BTreeSet<String>),
     /// Executes the canary run for a seed.
     Canary(u64),
     /// Shrinks a failing run to the smallest run that has the same finding.
@@ -41,8 +43,8 @@ pub enum Request {
 pub struct ShrinkRequest {
     /// The failing run to start from.
     pub draw: RunParams,
-    /// Whether to remove all faults from the run before shrinking it.
-    pub without_faults: bool,
+    /// The fault families that are known to suffice. All other faults are removed before shrinking.
+    pub families: BTreeSet<String>,
     /// The finding that the shrunk run must still reproduce.
     pub signature: Signature,
     /// The maximum number of candidate plans to try.

@@ -161,6 +161,9 @@ pub struct RunFinding {
     /// Whether the finding also occurs when the run's faults are removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_faults: bool,
+    /// The run's fault families that no known issue lists, if the finding also occurs with only those faults.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unlisted_families: BTreeSet<String>,
     /// The function of the first operation that the checker cannot explain, such as `read`, if there is such an
     /// operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -172,6 +175,17 @@ impl RunFinding {
     pub fn signature(&self, system: &str) -> Signature {
         let system = SystemName::parse(system).variant;
         Signature { system: system.into(), checker: self.checker.clone(), anomaly: self.anomaly.clone() }
+    }
+
+    /// Returns the fewest fault families that are known to trigger this finding in `run`.
+    pub(crate) fn families(&self, run: &RunSummary) -> BTreeSet<String> {
+        if self.without_faults {
+            BTreeSet::new()
+        } else if self.unlisted_families.is_empty() {
+            run.families.clone()
+        } else {
+            self.unlisted_families.clone()
+        }
     }
 }
 
@@ -191,13 +205,17 @@ impl RunRecord {
     pub fn find_invalid_name(&self) -> Option<&str> {
         let RunOutcome::Judged(summary) = &self.ended else { return None };
         let finding_names = summary.found.iter().flat_map(|finding| [&finding.checker, &finding.anomaly]);
-        let is_valid_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.() ".contains(c));
         finding_names
             .chain(summary.found.iter().filter_map(|finding| finding.culprit.as_ref()))
+            .chain(summary.found.iter().flat_map(|finding| &finding.unlisted_families))
             .chain(&summary.families)
             .map(String::as_str)
-            .find(|name| !is_valid_name(name))
+            .find(|name| !name.chars().all(is_name_char))
     }
+}
+
+fn is_name_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "-_/.() ".contains(c)
 }
 
 impl RunSummary {
@@ -211,7 +229,8 @@ impl RunSummary {
             .flat_map(|signature| {
                 culprits(trial, &signature).into_iter().map(move |culprit| {
                     let Signature { checker, anomaly, .. } = signature.clone();
-                    RunFinding { checker, anomaly, without_faults: false, culprit }
+                    let culprit = culprit.map(|name| name.replace(|c| !is_name_char(c), "_"));
+                    RunFinding { checker, anomaly, without_faults: false, unlisted_families: BTreeSet::new(), culprit }
                 })
             })
             .collect();
@@ -256,14 +275,17 @@ pub(crate) fn culprit_function(trial: &Trial, signature: &Signature) -> Option<S
     operations.iter().find(|operation| operation.index() == culprit_index).map(|operation| operation.f().to_string())
 }
 
-/// Returns a copy of `case` with its faults removed, or `None` if it has no faults.
-pub(crate) fn without_faults(case: &Case) -> Option<Case> {
-    let mut plan = case.plan.clone();
-    if fault_families(&plan).is_empty() {
+/// Returns a copy of `case` that has only the faults of `families`, or `None` if no valid plan with fewer faults results.
+pub(crate) fn with_only_faults(case: &Case, families: &BTreeSet<String>) -> Option<Case> {
+    if fault_families(case).is_subset(families) {
         return None;
     }
-    plan.schedule.clear();
-    plan.dead.clear();
+
+    let mut plan = case.plan.clone();
+    plan.schedule.retain(|step| families.contains(step.fault.family()));
+    if !families.contains("crash") {
+        plan.dead.clear();
+    }
     case.with_plan(plan).ok()
 }
 

@@ -50,6 +50,10 @@ pub fn serve(registry: &Registry) -> ! {
 fn respond(request: Request, registry: &Registry) -> RequestResult<Response> {
     let reply = match request {
         Request::Run(run_params) => return run_and_summarize(generate_case(&run_params, registry)?),
+        Request::RunUnder(run_params, families) => {
+            let case = record::with_only_faults(&generate_case(&run_params, registry)?, &families);
+            Reply::Ran(RunSummary::from_trial(&Trial::outline(case.ok_or("the other faults cannot be removed")?)?))
+        }
         Request::Canary(seed) => Reply::Ran(RunSummary::from_trial(&Trial::outline(canary::test_case(seed))?)),
         Request::Shrink(shrink_request) => Reply::Shrunk(shrink_run(&shrink_request, registry)?),
         Request::Replay(file, jobs) => Reply::Kept(regressions::replay(&file, registry, jobs, &send_heartbeat)),
@@ -89,9 +93,6 @@ fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, Ba
 }
 
 /// Executes a run and returns its summary.
-///
-/// A run with findings is repeated without faults. A bug that needs no fault is distinct from a bug that needs one, and
-/// the faults would hide that distinction.
 fn run_and_summarize(case: Case) -> RequestResult<Response> {
     let trial = Trial::outline(case)?;
     let assessment = trial.assess();
@@ -99,18 +100,8 @@ fn run_and_summarize(case: Case) -> RequestResult<Response> {
         return Err(keep_disputed_run(&trial).into());
     }
 
-    let mut summary = RunSummary::from_trial(&trial);
-    if !summary.found.is_empty()
-        && let Some(fault_free_case) = record::without_faults(&trial.case)
-    {
-        send_heartbeat();
-        let fault_free_signatures = Trial::outline(fault_free_case).as_ref().map_or_default(Trial::signatures);
-        for finding in &mut summary.found {
-            finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
-        }
-    }
     Ok(Response {
-        reply: Reply::Ran(summary),
+        reply: Reply::Ran(RunSummary::from_trial(&trial)),
         assessment: Some(assessment),
         coverage: RunCoverage::new(&trial.case, &trial.results),
     })
@@ -129,12 +120,14 @@ fn keep_disputed_run(trial: &Trial) -> String {
 
 fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> RequestResult<ShrinkSummary> {
     let case = generate_case(&request.draw, registry)?;
-    let fault_free_case = if request.without_faults { record::without_faults(&case) } else { None };
-    let trial = Trial::run(fault_free_case.unwrap_or(case))?;
-    // A recording of a passing run would make the finding look fixed.
     let signature @ Signature { checker, anomaly, .. } = &request.signature;
-    let has_failed = trial.signatures().iter().any(|own| (&own.checker, &own.anomaly) == (checker, anomaly));
-    if !has_failed && !trial.case.is_nondeterministic() {
+    let has_failed =
+        |trial: &Trial| trial.signatures().iter().any(|own| (&own.checker, &own.anomaly) == (checker, anomaly));
+
+    let reduced_trial = record::with_only_faults(&case, &request.families).and_then(|case| Trial::run(case).ok());
+    let trial = reduced_trial.filter(has_failed).map_or_else(|| Trial::run(case), Ok)?;
+    // A recording of a passing run would make the finding look fixed.
+    if !has_failed(&trial) && !trial.case.is_nondeterministic() {
         return Err("the run did not fail again".into());
     }
 

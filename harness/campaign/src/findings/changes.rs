@@ -19,6 +19,7 @@ use super::recovery::{self, Remains};
 use super::triggers::{OtherTriggers, is_same_finding};
 use crate::execution::archives;
 use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE, TRIGGERS_FILE};
+use crate::judge::Signature;
 use crate::regressions::{Regression, RegressionStatus};
 use crate::report::formatting::{format_count, format_list};
 use crate::specification::spec::{Cell, Spec};
@@ -76,12 +77,13 @@ impl EarlierCampaign {
         Ok(earlier)
     }
 
-    /// Like [`Self::read`], but also accepts the directory of an unfinished or damaged campaign.
-    pub(crate) fn read_baseline(path: &Path) -> Result<EarlierCampaign> {
-        EarlierCampaign::read(path).or_else(|error| {
-            let has_journal = path.join(JOURNAL_FILE).exists();
-            has_journal.then(|| EarlierCampaign::from_series(None, &with_archives(path))).flatten().ok_or(error)
-        })
+    /// Reads the last finished campaign in `paths`, and adds the unfinished or damaged campaigns that follow it.
+    pub(crate) fn read_baseline(paths: &[PathBuf]) -> Result<Option<EarlierCampaign>> {
+        for path in paths.iter().filter(|path| !path.join(JOURNAL_FILE).exists()) {
+            EarlierCampaign::read(path)?;
+        }
+        let series: Vec<PathBuf> = paths.iter().flat_map(|path| with_archives(path)).collect();
+        Ok(EarlierCampaign::from_series(None, &series))
     }
 
     /// Returns what the campaign in `dir` inherits from `baseline`, and from the unfinished campaigns in its own location
@@ -280,7 +282,13 @@ impl EarlierCampaign {
                 diff.open.push(carry_over()?);
                 continue;
             }
-            let result = source_dir.as_ref().map(|dir| replay(&dir.join("capsule.json"), earlier));
+            let is_tracked = |signature: &Signature| {
+                findings.iter().chain(&self.findings).any(|finding| finding.signature == *signature)
+                    || known_issues.iter().any(|issue| issue.tracks(signature))
+            };
+            let result = source_dir
+                .as_ref()
+                .map(|dir| replay(&dir.join("capsule.json"), earlier).reject_untracked_failures(is_tracked));
             match result.as_ref().map(|result| result.kept) {
                 Some(RegressionStatus::Same | RegressionStatus::Differs) => passed.push(earlier),
                 Some(RegressionStatus::Broken) => findings.push(carry_over()?),

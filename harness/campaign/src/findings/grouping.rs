@@ -18,7 +18,8 @@ use crate::judge::Signature;
 /// The number of runs that are shrunk for one signature. Further runs keep all of their faults as their trigger.
 pub(super) const MAX_SHRUNK_RUNS: usize = 4;
 
-/// The same limit for the runs that a known issue may or may not cover.
+/// The same limit for the runs that have both faults that a known issue lists and other faults. Further runs count as
+/// that issue, because they passed without its faults.
 const MAX_SHRUNK_RUNS_FOR_KNOWN_ISSUE: usize = 12;
 
 /// The maximum number of signatures to shrink. For further signatures, only the first run is reported.
@@ -46,7 +47,7 @@ impl PendingFinding {
         let to_pending = |anomaly: &RunFinding| PendingFinding {
             signature: anomaly.signature(&cell.system),
             first: FirstRun { number: *number, cell: cell.clone(), seed: *seed },
-            families: if anomaly.without_faults { BTreeSet::new() } else { summary.families.clone() },
+            families: anomaly.families(summary),
             is_shrunk: true,
         };
         summary.found.iter().map(to_pending).collect()
@@ -227,6 +228,7 @@ mod tests {
                 checker: "c".into(),
                 anomaly: anomaly.into(),
                 without_faults: false,
+                unlisted_families: BTreeSet::new(),
                 culprit: None,
             }],
             families: string_set(families),
@@ -362,6 +364,17 @@ mod tests {
         let findings =
             summarize_findings_with(&records, Some(&["b"]), |run| run.families.iter().take(1).cloned().collect());
         assert_eq!(findings, ["lost b 0x2", "lost a 1x1"]);
+    }
+
+    #[test]
+    fn a_known_issue_never_covers_a_run_that_fails_without_its_faults() {
+        let mut records: Vec<_> = (0..20).map(|number| failing_record(number, "lost", &["a", "b"])).collect();
+        let RunOutcome::Judged(summary) = &mut records[19].ended else { panic!("the run has a verdict") };
+        summary.found[0].unlisted_families = string_set(&["b"]);
+
+        let findings =
+            summarize_findings_with(&records, Some(&["a"]), |run| run.families.iter().take(1).cloned().collect());
+        assert_eq!(findings, ["lost a 0x19", "lost b 19x1"]);
     }
 
     #[test]

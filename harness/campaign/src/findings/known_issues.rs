@@ -16,6 +16,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::finding::{Finding, FirstRun};
+use crate::judge::Signature;
 use crate::suggestions::{find_line_with_string, resolve_fault_alias, unknown_name_message};
 use crate::{CampaignError, Result, builtin, date, untrusted};
 
@@ -106,11 +107,20 @@ impl KnownIssue {
         self.covers(&finding.signature, &finding.families) && self.unaccepted_operations(finding).next().is_none()
     }
 
+    pub(crate) fn has_signature(&self, signature: &Signature) -> bool {
+        self.signature == signature.to_string()
+    }
+
+    /// Returns whether the entry has this signature and has not expired.
+    pub(crate) fn tracks(&self, signature: &Signature) -> bool {
+        self.has_signature(signature) && self.until >= date::today()
+    }
+
     /// Returns whether the entry accepts this failure under these faults.
-    pub(crate) fn covers(&self, signature: &crate::judge::signature::Signature, families: &BTreeSet<String>) -> bool {
+    pub(crate) fn covers(&self, signature: &Signature, families: &BTreeSet<String>) -> bool {
         let covers_families =
             |accepted: &BTreeSet<String>| families.is_subset(accepted) && (accepted.is_empty() || !families.is_empty());
-        self.signature == signature.to_string() && self.under.as_ref().is_none_or(covers_families)
+        self.has_signature(signature) && self.under.as_ref().is_none_or(covers_families)
     }
 
     /// Returns the finding's anomalous operations that this entry does not accept, each with the first run in which it
@@ -150,7 +160,6 @@ impl KnownIssueReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::signature::Signature;
     use crate::specification::cell::Cell;
 
     fn first_run() -> FirstRun {

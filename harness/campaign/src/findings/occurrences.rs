@@ -20,7 +20,7 @@ impl Occurrences {
         for record in journal::records(journal_path)? {
             let RunRecord { canary: false, cell, ended: RunOutcome::Judged(summary), .. } = record? else { continue };
             for finding in &summary.found {
-                let occurrence = (finding.signature(&cell.system), summary.families.clone());
+                let occurrence = (finding.signature(&cell.system), finding.families(&summary));
                 occurrences.0.entry(cell.clone()).or_default().insert(occurrence);
             }
         }

@@ -59,9 +59,8 @@ pub struct Issue {
     pub body: String,
 }
 
-/// Returns up to `max_issues` issues for the findings that are not known issues. Each issue lists the other triggers of
-/// its finding.
-pub fn issues(outcome: &Outcome, triggers: &OtherTriggers, max_issues: usize) -> Vec<Issue> {
+/// Returns an issue for each finding that is not a known issue. Each issue lists the other triggers of its finding.
+pub fn issues(outcome: &Outcome, triggers: &OtherTriggers) -> Vec<Issue> {
     let make_issue = |finding: &Finding| {
         let (title, spec) = (issue_title(&finding.title()), &outcome.campaign);
         let finding_id = compute_finding_id(&issue_title(&finding.signature.to_string()));
@@ -77,7 +76,7 @@ pub fn issues(outcome: &Outcome, triggers: &OtherTriggers, max_issues: usize) ->
         let body = summary::issue_body(finding, outcome).replace("&#64;", "&#64;&#8203;");
         Issue { title, finding_id, body: body + &summary::list_triggers(finding, outcome, triggers) + &footer }
     };
-    outcome.new_findings().take(max_issues).map(make_issue).collect()
+    outcome.new_findings().map(make_issue).collect()
 }
 
 fn issue_title(finding_title: &str) -> String {
@@ -103,17 +102,18 @@ pub fn close_issue(finding_title: &str, comment: &str) -> io::Result<bool> {
 }
 
 impl Issue {
-    /// Opens the issue with the GitHub CLI. Returns `false` if the issue is already open.
-    pub fn open_if_absent(&self) -> io::Result<bool> {
+    /// Returns whether the finding already has an open issue.
+    pub fn is_open(&self) -> io::Result<bool> {
         // Issues from netsplit 0.1.0 have no finding ID, so also search by title.
         let find_by_title =
             || find_open_issue(&format!("in:title \"{}\"", self.title_prefix()), |issue| issue["title"] == *self.title);
-        if find_by_id(&self.finding_id)?.is_some() || find_by_title()?.is_some() {
-            return Ok(false);
-        }
+        Ok(find_by_id(&self.finding_id)?.is_some() || find_by_title()?.is_some())
+    }
+
+    /// Opens the issue with the GitHub CLI.
+    pub fn open(&self) -> io::Result<()> {
         // Pass the body on standard input, because it may exceed the length limit for an argument.
-        run_gh(&["issue", "create", "--title", &self.title, "--body-file", "-"], &self.body)?;
-        Ok(true)
+        run_gh(&["issue", "create", "--title", &self.title, "--body-file", "-"], &self.body).map(drop)
     }
 
     /// Returns the leading words of the title that fit in a search query.

@@ -253,7 +253,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
         cases.push(TestCase::new("completeness".into(), status));
     }
 
-    for Regression { file, kept, why } in &outcome.regressions {
+    for Regression { file, kept, why, .. } in &outcome.regressions {
         let status = match kept {
             RegressionStatus::Same | RegressionStatus::Differs => TestStatus::Passed,
             RegressionStatus::Unreached | RegressionStatus::Skipped => TestStatus::Skipped(why.clone()),

@@ -6,6 +6,7 @@
 //! | [`summary`] | Formats the results as Markdown and as text for the terminal. |
 //! | `page`, `coverage` | Render the HTML page, and count what the campaign has tested. |
 //! | [`junit`], [`github`] | Report the results to CI systems. |
+//! | `reports` | Writes all of these files, and isolates their failures. |
 //! | [`runs_table`] | Writes `runs.csv`, which has one row for each run. |
 
 pub(crate) mod coverage;
@@ -13,5 +14,6 @@ pub mod github;
 pub mod junit;
 pub mod next_steps;
 pub(crate) mod page;
+pub(crate) mod reports;
 pub mod runs_table;
 pub mod summary;

@@ -1,5 +1,6 @@
 //! Formats a campaign's results as Markdown, for `summary.md` and CI job pages, and as text for the terminal.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use super::next_steps::{self, SuspectRange, abbreviate_commit};
 use crate::execution::protocol::PlanSize;
 use crate::findings::assessments::{self, Assessments};
 use crate::findings::known_issues::KnownIssueState;
-use crate::findings::outcome::{FindingChange, Outcome};
+use crate::findings::outcome::{CellOutcome, FindingChange, Outcome};
 use crate::findings::triggers::{OtherTriggers, describe_trigger};
 use crate::findings::{Finding, verdict};
 use crate::regressions::RegressionStatus;
@@ -234,12 +235,34 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &
         text.push_str("\n## Known issues\n\n");
         text.extend(known_issue_lines(outcome).map(|line| list_item(&line)));
     }
+    let never_run = never_run_lines(outcome, assessments);
+    if !never_run.is_empty() {
+        text.push_str("\n## Scenarios that never ran\n\n");
+        text.extend(never_run.iter().map(|line| list_item(line)));
+    }
     write_assessments(outcome, assessments, &mut text);
     if outcome.nights.len() > 1 {
         write!(text, "\n## The last {} campaigns\n\n{}", outcome.nights.len(), history_table(outcome).markdown())
             .expect(WRITE_CANNOT_FAIL);
     }
     text
+}
+
+/// Names the scenarios without a run, with one line for each system and workload.
+fn never_run_lines(outcome: &Outcome, assessments: &Assessments) -> Vec<String> {
+    // The other shards have the remaining scenarios.
+    if outcome.campaign.shard.is_partial() {
+        return Vec::new();
+    }
+
+    let mut nemeses: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for CellOutcome { cell, .. } in outcome.cells.iter().filter(|cell| cell.runs.runs() == 0) {
+        nemeses.entry(format!("{}/{}", cell.system, cell.workload)).or_default().push(cell.nemesis.replace(',', "+"));
+    }
+
+    let cells = nemeses.iter().map(|(name, nemeses)| format!("{name} under {}", nemeses.join(", ")));
+    let seeds = assessments.scenarios.never_run().into_iter();
+    cells.chain(seeds.map(|seeds| format!("the application's scenarios of `--seeds {seeds:?}`"))).collect()
 }
 
 fn write_assessments(outcome: &Outcome, assessments: &Assessments, text: &mut String) {

@@ -8,11 +8,13 @@
 //! | [`canary`] | Checks that the campaign finds a deliberate bug. |
 //! | [`spec`] | Holds the full configuration, with all defaults applied. |
 //! | [`shard`], [`tasks`] | Number the runs and divide them among machines. |
+//! | `rotation` | Selects the scenarios that run first under a time budget. |
 //! | `run_order` | Interleaves the canary with the scenarios. |
 
 pub mod canary;
 pub mod cell;
 pub mod options;
+mod rotation;
 pub(crate) mod run_order;
 pub mod scenarios;
 mod seed_load;

@@ -1,6 +1,5 @@
 //! A campaign's full configuration with all defaults applied, as stored in `campaign.json`.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use netsplit_core::model::Model;
@@ -10,7 +9,7 @@ pub use super::cell::{Cell, RunParams, RunSize};
 use super::options::{CampaignOptions, Seeds};
 use super::scenarios::ScenarioSelection;
 use super::shard::Shard;
-use super::{canary, seed_load};
+use super::{canary, rotation, seed_load};
 use crate::config::ProgramCluster;
 use crate::plan::{Config, default_mix, to_millis};
 use crate::registry::Registry;
@@ -73,6 +72,9 @@ pub struct Spec {
     pub seeds: Option<u64>,
     /// The seconds of real time after which no new run starts.
     pub budget_seconds: Option<u64>,
+    /// Selects the scenarios that a campaign with a time budget runs first. With `None`, the cells run in order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rotation: Option<u64>,
     /// The shard that this machine runs.
     pub shard: Shard,
     /// The number of canary runs.
@@ -134,7 +136,7 @@ impl Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             name: validate_name(options.name.as_deref().unwrap_or(DEFAULT_NAME))?,
-            cells: if options.budget.is_some() { in_turns(scenarios.cells) } else { scenarios.cells },
+            cells: scenarios.cells,
             cluster: registry.cluster().cloned(),
             size: RunSize {
                 nodes: options.nodes.unwrap_or(default_nodes),
@@ -147,6 +149,7 @@ impl Spec {
             first_seed,
             seeds: seed_count,
             budget_seconds: options.budget.map(|budget| budget.as_secs().max(1)),
+            rotation: options.budget.is_some().then(|| rotation::for_first_seed(first_seed)),
             shard,
             canary_runs: 0,
             limits: Limits {
@@ -257,18 +260,6 @@ impl Spec {
         let end = self.seeds.map(|seeds| self.first_seed.saturating_add(seeds).to_string());
         format!("{}..{}", self.first_seed, end.unwrap_or_default())
     }
-}
-
-/// Lets the systems take turns, so that a campaign that ends early has tested them all.
-fn in_turns(cells: Vec<Cell>) -> Vec<Cell> {
-    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    let mut turns: BTreeMap<usize, Vec<Cell>> = BTreeMap::new();
-    for cell in cells {
-        let count = counts.entry(cell.system.clone()).or_default();
-        *count += 1;
-        turns.entry(*count).or_default().push(cell);
-    }
-    turns.into_values().flatten().collect()
 }
 
 /// Checks that a campaign name is usable as a directory name, and returns it.

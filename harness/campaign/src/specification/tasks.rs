@@ -38,14 +38,15 @@ impl Spec {
             return self.shard.owns(number).then_some(Task { number, cell: None, draw: params, again: false });
         };
         let cell_count = self.cells.len() as u64;
-        let (round, cell_index) = (index / cell_count, index % cell_count);
+        let (round, position) = (index / cell_count, index % cell_count);
         // Adding `round` rotates the cells across the shards. Every shard therefore runs every cell, even if the cell
         // count and the shard count share a divisor.
-        if !self.shard.owns(round + cell_index) || self.seeds.is_some_and(|seeds| round >= seeds) {
+        if !self.shard.owns(round + position) || self.seeds.is_some_and(|seeds| round >= seeds) {
             return None;
         }
-        let cell_index = usize::try_from(cell_index).expect("the index fits in usize");
-        let seed = self.first_seed.checked_add(round)?.wrapping_add(self.seed_offset(cell_index));
+        let cell_index = self.cell_at(usize::try_from(position).expect("the index fits in usize"));
+        let seed_index = self.seed_index(&self.cells[cell_index].nemesis, round);
+        let seed = self.first_seed.checked_add(seed_index)?.wrapping_add(self.seed_offset(cell_index));
         let params = self.run_params(&self.cells[cell_index], seed);
         Some(Task { number, cell: Some(cell_index), draw: params, again: is_rerun(index) })
     }
@@ -58,7 +59,7 @@ impl Spec {
     }
 
     /// Returns what the cell at `cell_index` adds to the seeds of the campaign. It counts the cells system by system, so
-    /// that a run has the same seed if the systems take turns.
+    /// that a run has the same seed in a stored campaign whose systems alternate.
     fn seed_offset(&self, cell_index: usize) -> u64 {
         if default_mix::enumerates_scenarios(&self.cells[cell_index].nemesis) {
             return 0;

@@ -19,6 +19,7 @@ pub(crate) fn test_spec(cell_count: usize, seed_count: u64) -> Spec {
         first_seed: 100,
         seeds: Some(seed_count),
         budget_seconds: None,
+        rotation: None,
         shard: Shard::default(),
         canary_runs: 7,
         limits: Limits { seconds: 60, memory_mib: 1024 },

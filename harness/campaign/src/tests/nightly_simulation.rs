@@ -107,6 +107,7 @@ fn fake_run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
         checker: "linearizable".into(),
         anomaly: anomaly.into(),
         without_faults,
+        unlisted_families: BTreeSet::new(),
         culprit: Some("read".into()),
     };
     let summary = RunSummary {
@@ -186,6 +187,7 @@ fn fake_replay(file: &Path, finding: &Finding, day: u32) -> Regression {
         file: String::new(),
         kept: if is_present { RegressionStatus::Broken } else { RegressionStatus::Differs },
         why: String::new(),
+        other_failures: Vec::new(),
     }
 }
 
@@ -325,11 +327,7 @@ fn a_finding_is_fixed_only_if_none_of_its_triggers_remains() {
         ([Differs, Unreached], [0, 0, 1]),
     ] {
         let mut statuses = results.into_iter();
-        let replay = |_: &Path, _: &Finding| Regression {
-            file: String::new(),
-            kept: statuses.next().unwrap(),
-            why: String::new(),
-        };
+        let replay = |_: &Path, _: &Finding| Regression::new(String::new(), statuses.next().unwrap(), String::new());
         let earlier = EarlierCampaign::read(&dir).unwrap();
         let diff = earlier.compare(&outcome.campaign, root.path(), &[], true, &mut Vec::new(), replay).unwrap();
         assert_eq!([diff.still.len(), diff.gone.len(), diff.unclear.len()], ongoing_fixed_unclear, "{results:?}");

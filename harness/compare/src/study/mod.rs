@@ -110,6 +110,9 @@ impl Study {
     pub fn read(path: &Path) -> Result<Study, StudyError> {
         let located = |message: String| StudyError(format!("{}: {message}", path.display()));
         let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| located(error.to_string()))?;
+        if DeTable::parse(&text).is_ok_and(|document| document.get_ref().is_empty()) {
+            return Err(located("the study is empty; list its `systems` or its requirements".to_owned()));
+        }
         let mut study = Study::parse(&text).map_err(located)?;
 
         for named in &mut study.situations {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
+use std::ops::Range;
 
 use netsplit_nemesis::Fault;
 use serde::{Deserialize, Serialize};
@@ -55,6 +56,13 @@ impl ScenarioCoverage {
         }
     }
 
+    /// Returns the lowest seeds that select the scenarios without a run.
+    pub fn never_run(&self) -> Vec<Range<u64>> {
+        let starts = std::iter::once(0).chain(self.ran.iter().map(|index| index + 1));
+        let ends = self.ran.iter().copied().chain(self.count.map(NonZeroU64::get));
+        starts.zip(ends).map(|(start, end)| start..end).filter(|seeds| !seeds.is_empty()).collect()
+    }
+
     /// Describes the coverage, and suggests the seeds that run every scenario. Returns `None` if no scenario has run.
     pub fn describe(&self) -> Option<String> {
         let count = self.count?.get();
@@ -92,5 +100,14 @@ mod tests {
         assert!(add(10, vec![0]).starts_with("1 of 2 scenarios of the application; 1 more ran"));
         assert!(add(11, vec![0]).starts_with("1 of 2 "));
         assert!(add(12, vec![]).starts_with("all 2 "));
+    }
+
+    #[test]
+    fn lists_the_scenarios_without_a_run() {
+        let mut coverage = ScenarioCoverage::default();
+        for seed in [13, 14, 19] {
+            coverage.add(seed, &RunCoverage { scenario_count: NonZeroU64::new(10), missed_calls: Vec::new() });
+        }
+        assert_eq!(coverage.never_run(), [0..3, 5..9]);
     }
 }

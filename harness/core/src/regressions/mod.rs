@@ -107,10 +107,32 @@ pub struct Regression {
     pub kept: RegressionStatus,
     /// An explanation of the status and the suggested action. Empty if the trace is unchanged and the test passed.
     pub why: String,
+    /// The failures that the scenario shows although the test's own bug does not reproduce.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_failures: Vec<Signature>,
 }
 
-/// Lists the JSON files in a directory, and all other capsules in it or below it, sorted by path. Returns an empty list
-/// if the directory does not exist.
+impl Regression {
+    /// Returns a result without other failures.
+    pub fn new(file: String, kept: RegressionStatus, why: String) -> Regression {
+        Regression { file, kept, why, other_failures: Vec::new() }
+    }
+
+    /// Makes a passed test inconclusive if its scenario shows a failure that is not `is_tracked` elsewhere.
+    #[must_use]
+    pub fn reject_untracked_failures(self, is_tracked: impl Fn(&Signature) -> bool) -> Regression {
+        let Some(failure) = self.other_failures.iter().find(|signature| !is_tracked(signature)) else {
+            return Regression::new(self.file, self.kept, self.why);
+        };
+        let why = format!(
+            "the bug did not reproduce, but the scenario shows {failure}; fix that, or list it as a known issue"
+        );
+        Regression::new(self.file, RegressionStatus::Unreached, why)
+    }
+}
+
+/// Lists the JSON files in a directory, and all other capsules and damaged JSON files in it or below it, sorted by path.
+/// Returns an empty list if the directory does not exist.
 pub fn list_capsules(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut directories = Vec::from_iter(dir.exists().then(|| dir.to_owned()));
@@ -124,13 +146,20 @@ pub fn list_capsules(dir: &Path) -> io::Result<Vec<PathBuf>> {
                 !is_json && (path.extension().is_some() || entry.file_name().as_encoded_bytes().ends_with(b"~"));
             if entry.file_type()?.is_dir() {
                 directories.push(path);
-            } else if is_json && directory == dir || !is_backup && read_system_and_workload(&path).is_some() {
+            } else if is_json && (directory == dir || is_damaged(&path))
+                || !is_backup && read_system_and_workload(&path).is_some()
+            {
                 files.push(path);
             }
         }
     }
     files.sort();
     Ok(files)
+}
+
+/// Returns whether a file is not valid JSON. It may be a truncated test, which must not disappear silently.
+fn is_damaged(path: &Path) -> bool {
+    crate::untrusted::read_json::<serde::de::IgnoredAny>(path).is_err()
 }
 
 /// Replays a regression test and its variations, with up to `jobs` runs in parallel. Calls `heartbeat` after every run.
@@ -146,6 +175,7 @@ pub fn replay_for_signature(
     jobs: usize,
     heartbeat: &(dyn Fn() + Sync),
 ) -> Regression {
+    let mut other_failures = Vec::new();
     let (status, explanation) = match load(file, registry) {
         Ok((mut capsule, case)) => {
             heartbeat();
@@ -159,13 +189,18 @@ pub fn replay_for_signature(
                 capsule.bug = Some(Bug { signature: Some(signature), operations, faults, commit: None });
             }
             match replay_with_variations(&capsule, &case, jobs, heartbeat) {
-                Ok(result) => (result.kept, result.explain(file)),
+                Ok(result) => {
+                    if matches!(result.kept, RegressionStatus::Same | RegressionStatus::Differs) {
+                        other_failures = result.own.signatures();
+                    }
+                    (result.kept, result.explain(file))
+                }
                 Err(error) => (RegressionStatus::Stale, error.to_string()),
             }
         }
         Err(error) => (error.status(), error.to_string()),
     };
-    Regression { file: file_name(file), kept: status, why: explanation }
+    Regression { file: file_name(file), kept: status, why: explanation, other_failures }
 }
 
 /// Returns the file name of a capsule without its directory.

@@ -25,7 +25,7 @@ use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
 use super::config::{DateArgument, ModelArgument, find_server, resolve_registry};
-use super::{CliError, Result, ignored_flags, interrupt, print_info, programs, warn};
+use super::{CliError, Result, ignored_flags, interrupt, print_info, programs};
 use progress::Progress;
 
 const EXAMPLES: &str = "\
@@ -86,7 +86,7 @@ If several exit codes apply, netsplit uses the most severe code. From most to le
 #[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
 pub(super) struct Arguments {
     /// Systems from `netsplit list`, the path to a config file, or a TOML file with the campaign's options. Flags override
-    /// the options in the file [default: every example system that has no deliberate bug]
+    /// the options in the file [default: every example system that has no deliberate bug, unless there is a netsplit.toml]
     #[arg(value_name = "SYSTEM|FILE")]
     targets: Vec<PathBuf>,
     #[command(flatten)]
@@ -135,11 +135,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8>
         ignored_flags::warn_except(&["--renew", "--regressions", "--jobs", "SYSTEM|FILE"], "with `--renew`");
         return regression_tests::renew(regressions_dir.as_deref(), registry, parallelism);
     }
-    if options.cluster.is_none() && std::path::Path::new("netsplit.toml").is_file() {
-        warn(
-            "note: this campaign does not use netsplit.toml; to test your own programs, pass that file as an argument",
-        );
-    }
+    targets::require_target(&arguments.targets, &options, registry)?;
     let registry = resolve_registry(options.cluster.as_deref(), single_system(&options.systems), registry)?;
     let registry = arguments.date.apply(registry)?;
     // The regression tests read the config again in worker processes.
@@ -161,11 +157,12 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8>
         if has_default_canary {
             spec.canary_runs = saved_spec.canary_runs;
         }
+        spec.rotation = saved_spec.rotation;
         // Earlier releases had no workload for a whole API.
         if !saved_spec.cells.iter().any(|cell| covers_whole_api(&cell.workload)) {
             spec.cells.retain(|cell| !covers_whole_api(&cell.workload));
         }
-        // In earlier releases, the systems did not take turns.
+        // Earlier releases stored the scenarios in another order.
         if has_default_faults || spec.cells.len() == saved_spec.cells.len() {
             restore_default_scenarios(&mut spec, &saved_spec, registry, has_default_faults);
         }
@@ -182,7 +179,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8>
     interrupt::install_handlers("stopping and saving partial results");
     let jobs = interrupt::jobs(parallelism);
     let mut run_options = RunOptions::default();
-    run_options.baseline = baseline.as_ref().map(|baseline| baseline.dir.clone());
+    run_options.baseline.clone_from(&baseline.dirs);
     run_options.ignore_sometimes = arguments.ignore_sometimes;
     run_options.require_coverage = arguments.require_coverage;
     run_options.stop_at_first_failure = arguments.fail_fast.is_set;

@@ -27,9 +27,10 @@ use crate::cli::{CliError, Result, ignored_flags, write_error};
 #[command(next_help_heading = "Results")]
 pub(in crate::cli) struct ReportingOptions {
     /// Compare the results with an earlier campaign. Pass that campaign's output directory or the URL of its GitHub
-    /// Actions artifact [default: the previous campaign in the same output location]
+    /// Actions artifact. If unfinished campaigns followed it, repeat the option for each, oldest first [default: the
+    /// previous campaign in the same output location]
     #[arg(long, value_name = "DIR|URL")]
-    since: Option<PathBuf>,
+    since: Vec<PathBuf>,
     /// Open a GitHub issue for each finding (distinct failure), and close the issue once the finding is fixed. Requires
     /// the GitHub CLI (`gh`)
     #[arg(long)]
@@ -37,39 +38,51 @@ pub(in crate::cli) struct ReportingOptions {
     /// Print the issues instead of opening or closing them
     #[arg(long, requires = "issues")]
     dry_run: bool,
-    /// Maximum number of findings to report as GitHub issues
+    /// Maximum number of GitHub issues to open. Findings that already have an issue do not count
     #[arg(long = "max-issues", alias = "most-issues", value_name = "N", default_value_t = 5)]
     most_issues: usize,
     #[command(flatten)]
     open: OpenArgument,
 }
 
-/// An earlier campaign that the current campaign is compared with.
+/// The earlier campaigns that the current campaign is compared with.
+#[derive(Default)]
 pub(in crate::cli) struct Baseline {
-    /// The local directory that contains the earlier campaign's results.
-    pub(in crate::cli) dir: PathBuf,
-    /// Holds a downloaded artifact. The directory is deleted on drop.
-    _download_dir: Option<TempDir>,
+    /// The local directories that contain their results, oldest first.
+    pub(in crate::cli) dirs: Vec<PathBuf>,
+    /// Holds the downloaded artifacts. The directories are deleted on drop.
+    downloads: Vec<TempDir>,
 }
 
 impl ReportingOptions {
-    /// Resolves `--since` to a local directory. If the argument is a URL, downloads the artifact first.
-    pub(in crate::cli) fn resolve_baseline(&self) -> Result<Option<Baseline>> {
-        let Some(location) = &self.since else { return Ok(None) };
-        let url =
-            location.to_str().filter(|location| location.starts_with("http://") || location.starts_with("https://"));
-        let Some(url) = url else { return Ok(Some(Baseline { dir: location.clone(), _download_dir: None })) };
-        let usage_error = |reason: &dyn std::fmt::Display| {
-            CliError::usage(format!(
-                "--since {}: {reason}; download the results and pass their directory instead",
-                url.escape_debug()
-            ))
-        };
-        let artifact = Artifact::from_url(url).ok_or_else(|| usage_error(&"not a GitHub Actions artifact URL"))?;
-        let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
-        artifact.fetch(temp_dir.path()).map_err(|error| usage_error(&error))?;
-        Ok(Some(Baseline { dir: temp_dir.path().to_owned(), _download_dir: Some(temp_dir) }))
+    /// Resolves each `--since` to a local directory. If the argument is a URL, downloads the artifact first.
+    pub(in crate::cli) fn resolve_baseline(&self) -> Result<Baseline> {
+        let mut baseline = Baseline::default();
+        for location in &self.since {
+            match location.to_str().filter(|text| text.starts_with("http://") || text.starts_with("https://")) {
+                Some(url) => {
+                    let download = download_artifact(url)?;
+                    baseline.dirs.push(download.path().to_owned());
+                    baseline.downloads.push(download);
+                }
+                None => baseline.dirs.push(location.clone()),
+            }
+        }
+        Ok(baseline)
     }
+}
+
+fn download_artifact(url: &str) -> Result<TempDir> {
+    let usage_error = |reason: &dyn std::fmt::Display| {
+        CliError::usage(format!(
+            "--since {}: {reason}; download the results and pass their directory instead",
+            url.escape_debug()
+        ))
+    };
+    let artifact = Artifact::from_url(url).ok_or_else(|| usage_error(&"not a GitHub Actions artifact URL"))?;
+    let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
+    artifact.fetch(temp_dir.path()).map_err(|error| usage_error(&error))?;
+    Ok(temp_dir)
 }
 
 /// Prints a campaign event. Individual runs are not printed here, because the progress bar reports them.
@@ -198,15 +211,23 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
             print_info(&format!("issue    closed: netsplit: {title}"));
         }
     }
-    for issue in github::issues(outcome, triggers, options.most_issues) {
-        if options.dry_run {
+
+    let mut opened_count = 0;
+    let mut skipped_count = 0_usize;
+    for issue in github::issues(outcome, triggers) {
+        if !options.dry_run && issue.is_open().map_err(update_error)? {
+            print_info(&format!("issue    already open: {}", issue.title));
+        } else if opened_count == options.most_issues {
+            skipped_count += 1;
+        } else if options.dry_run {
             print_important_verbatim(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
-            continue;
+            opened_count += 1;
+        } else {
+            issue.open().map_err(update_error)?;
+            print_info(&format!("issue    opened: {}", issue.title));
+            opened_count += 1;
         }
-        let was_opened = issue.open_if_absent().map_err(update_error)?;
-        print_info(&format!("issue    {} {}", if was_opened { "opened:" } else { "already open:" }, issue.title));
     }
-    let skipped_count = outcome.findings.len().saturating_sub(options.most_issues);
     if skipped_count > 0 {
         print_info(&format!(
             "issue    skipped {} because --max-issues is {}",

@@ -137,6 +137,7 @@ mod tests {
             first_seed: 100,
             seeds: Some(seed_count),
             budget_seconds: None,
+            rotation: None,
             shard: Shard::default(),
             canary_runs: 7,
             limits: Limits { seconds: 60, memory_mib: 1024 },

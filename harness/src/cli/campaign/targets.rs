@@ -42,6 +42,26 @@ pub(super) fn apply(
     Ok(campaign_file)
 }
 
+/// Fails if the campaign would test the example systems by default, although the user named a file or has a config. An
+/// emptied or truncated config is also a valid campaign file.
+pub(super) fn require_target(arguments: &[PathBuf], options: &CampaignOptions, registry: &Registry) -> Result<()> {
+    if options.cluster.is_some() || !options.systems.is_empty() || registry.own_systems().next().is_some() {
+        return Ok(());
+    }
+
+    match arguments.first() {
+        Some(argument) => Err(CliError::in_file(
+            &file_path(argument, registry).unwrap_or_else(|| argument.clone()),
+            "the file names nothing to test; a config needs `command`, `compose` or `services`, and a campaign file \
+             needs `config` or `systems`",
+        )),
+        None if Path::new("netsplit.toml").is_file() => Err(CliError::usage(
+            "the campaign needs a target; pass netsplit.toml for your own programs, or systems from `netsplit list`",
+        )),
+        None => Ok(()),
+    }
+}
+
 /// Returns `None` for the name of a system. A campaign file can have any name, even that of a system.
 fn file_path(argument: &Path, registry: &Registry) -> Option<PathBuf> {
     let Some(name) = argument.to_str() else { return Some(argument.to_owned()) };
