@@ -129,29 +129,43 @@ jobs:
           name: netsplit-archive
           path: target/archive
       - run: sudo tar -xzf target/archive/*.tar.gz -C /usr/local/bin --strip-components=1 --wildcards '*/netsplit'
-      - name: Download the latest night that has results
-        id: last
+      - name: Download the earlier nights, back to the last finished night
+        id: previous
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          runs=$(gh api "repos/$GH_REPO/actions/artifacts?name=netsplit-nightly" --jq '[.artifacts[] | select(.expired | not)
-            | .workflow_run | select(.head_branch == env.GITHUB_REF_NAME and .head_repository_id == .repository_id)
-            | .id | select(. < (env.GITHUB_RUN_ID | tonumber))] | sort | reverse | .[]')
+          retry() { "$@" || { sleep 10; "$@"; } || { sleep 60; "$@"; }; }
+          list() {
+            runs=$(gh api "repos/$GH_REPO/actions/artifacts?name=netsplit-nightly&per_page=100" --jq '[.artifacts[]
+              | select(.expired | not) | .workflow_run
+              | select(.head_branch == env.GITHUB_REF_NAME and .head_repository_id == .repository_id)
+              | .id | select(. < (env.GITHUB_RUN_ID | tonumber))] | unique | reverse | .[]')
+          }
+          download() {
+            gh run download "$1" --name netsplit-nightly --dir "$2" || { rm -rf "$2"; false; }
+          }
+          retry list
           for run in $runs; do
-            gh run download "$run" --name netsplit-nightly --dir last
-            if [ -f last/results.json ]; then
-              echo "since=last" >> "$GITHUB_OUTPUT"
-              break
-            fi
-            rm -rf last
+            retry download "$run" "previous/$run"
+            if [ -f "previous/$run/results.json" ]; then break; fi
+            [ -f "previous/$run/runs.jsonl" ] || rm -rf "previous/$run"
           done
+      # If a download failed, the job fails, but the merge still reports this night's findings.
       - name: Merge the shards
+        if: ${{ !cancelled() }}
         env:
           GH_TOKEN: ${{ github.token }}
-          SINCE: ${{ steps.last.outputs.since }}
         # Without --dry-run, netsplit opens one issue per finding and closes the issue when the bug is fixed.
-        run: netsplit merge shards/* --out campaign --issues --dry-run ${SINCE:+--since "$SINCE"}
+        run: |
+          mkdir -p previous
+          since=()
+          for run in $(find previous -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n); do since+=(--since "previous/$run"); done
+          netsplit merge shards/* --out campaign --issues --dry-run "${since[@]}"
+      # This night lacks the earlier findings, so the next night must download the earlier nights too.
+      - name: Mark the night as unfinished
+        if: always() && steps.previous.outcome != 'success'
+        run: rm -f campaign/results.json
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -5,7 +5,7 @@
 #   install                    Install netsplit, the servers and the project's dependencies.
 #   regressions                Run the regression tests and one run without faults.
 #   shard INDEX TOTAL NIGHT    Run one shard, with seeds that depend on the number NIGHT.
-#   merge                      Merge the shards, and compare them with the previous night.
+#   merge NIGHT                Merge the shards, and compare them with the nights that have a lower number.
 #
 # A shard stops after NETSPLIT_BUDGET (default: 30m), or after the first NETSPLIT_SEED_COUNT seeds of the night.
 set -eu
@@ -61,22 +61,34 @@ case ${1:-} in
       [ -f "$out/shards/$2/results.json" ]
     ;;
   merge)
-    set -- "$out"/shards/* --out "$out/nightly"
-    if [ -f "$out/previous/results.json" ]; then
-      set -- "$@" --since "$out/previous"
-    else
-      echo "There are no results of an earlier night, so no earlier finding is checked again."
-    fi
+    night=${2:?the number of the night is missing}
+    mkdir -p "$out/previous"
+    nights=$(find "$out/previous" -mindepth 1 -maxdepth 1 -name '[0-9]*' -exec basename {} \; | sort -n)
+
+    # A retried job finds its own night here, and perhaps later nights.
+    set --
+    for earlier in $nights; do
+      if [ "$earlier" -lt "$night" ]; then set -- "$@" --since "$out/previous/$earlier"; fi
+    done
+    [ $# != 0 ] || echo "There are no results of an earlier night, so no earlier finding is checked again."
     status=0
-    netsplit merge "$@" || status=$?
+    netsplit merge "$out"/shards/* --out "$out/nightly" "$@" || status=$?
+
+    # The next night takes over the findings, even if this merge did not finish.
+    if [ -f "$out/nightly/runs.jsonl" ]; then
+      rm -rf "$out/previous/$night"
+      cp -R "$out/nightly" "$out/previous/$night"
+    fi
+    # A finished night has all open findings, so older nights are needed only for retries.
     if [ -f "$out/nightly/results.json" ]; then
-      rm -rf "$out/previous"
-      cp -R "$out/nightly" "$out/previous"
+      for earlier in $(echo "$nights" | head -n -7); do
+        if [ "$earlier" -lt "$night" ]; then rm -rf "$out/previous/$earlier"; fi
+      done
     fi
     exit "$status"
     ;;
   *)
-    echo "usage: $0 revision | install | regressions | shard INDEX TOTAL NIGHT | merge" >&2
+    echo "usage: $0 revision | install | regressions | shard INDEX TOTAL NIGHT | merge NIGHT" >&2
     exit 64
     ;;
 esac

@@ -94,20 +94,35 @@ jobs:
           pattern: netsplit-shard-*
           merge-multiple: true
           path: netsplit-out/shards
-      - name: Download the latest night that has results
+      - name: Download the earlier nights, back to the last finished night
+        id: previous
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          runs=$(gh api "repos/$GH_REPO/actions/artifacts?name=netsplit-nightly" --jq '[.artifacts[] | select(.expired | not)
-            | .workflow_run | select(.head_branch == env.GITHUB_REF_NAME and .head_repository_id == .repository_id)
-            | .id | select(. < (env.GITHUB_RUN_ID | tonumber))] | sort | reverse | .[]')
+          retry() { "$@" || { sleep 10; "$@"; } || { sleep 60; "$@"; }; }
+          list() {
+            runs=$(gh api "repos/$GH_REPO/actions/artifacts?name=netsplit-nightly&per_page=100" --jq '[.artifacts[]
+              | select(.expired | not) | .workflow_run
+              | select(.head_branch == env.GITHUB_REF_NAME and .head_repository_id == .repository_id)
+              | .id | select(. < (env.GITHUB_RUN_ID | tonumber))] | unique | reverse | .[]')
+          }
+          download() {
+            gh run download "$1" --name netsplit-nightly --dir "$2" || { rm -rf "$2"; false; }
+          }
+          retry list
           for run in $runs; do
-            gh run download "$run" --name netsplit-nightly --dir netsplit-out/previous
-            if [ -f netsplit-out/previous/results.json ]; then break; fi
-            rm -rf netsplit-out/previous
+            retry download "$run" "netsplit-out/previous/$run"
+            if [ -f "netsplit-out/previous/$run/results.json" ]; then break; fi
+            [ -f "netsplit-out/previous/$run/runs.jsonl" ] || rm -rf "netsplit-out/previous/$run"
           done
-      - run: sh .ci/netsplit merge
+      # If a download failed, the job fails, but the merge still reports this night's findings.
+      - run: sh .ci/netsplit merge "$GITHUB_RUN_ID"
+        if: ${{ !cancelled() }}
+      # This night lacks the earlier findings, so the next night must download the earlier nights too.
+      - name: Mark the night as unfinished
+        if: always() && steps.previous.outcome != 'success'
+        run: rm -f netsplit-out/nightly/results.json
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -13,10 +13,10 @@
   before_script:
     - sh .ci/netsplit install
 
-# This job has no `rules`, so it joins the pipelines that your project already has. A rule for merge requests would
-# start a second pipeline with only this job, and only that pipeline would decide whether a merge is allowed.
 netsplit-regressions:
   extends: .netsplit
+  rules:
+    - if: $CI_PIPELINE_SOURCE != "merge_request_event"
   script:
     - sh .ci/netsplit regressions
   artifacts:
@@ -24,6 +24,15 @@ netsplit-regressions:
     paths: [netsplit-out/regressions]
     reports:
       junit: netsplit-out/regressions/junit.xml
+
+# GitLab starts no pipeline for jobs of the stage .post alone, so this job only joins the merge request pipelines that your
+# project already has. A pipeline with only this job would decide alone whether a merge is allowed.
+netsplit-regressions-merge-request:
+  extends: netsplit-regressions
+  stage: .post
+  needs: []
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
 
 netsplit-shard:
   extends: .netsplit
@@ -47,13 +56,13 @@ netsplit-merge:
     GIT_DEPTH: "100"
   cache:
     - *netsplit-tools
-    # The latest artifacts of a branch come only from successful pipelines, so a cache carries the previous night.
+    # The latest artifacts of a branch come only from successful pipelines, so a cache carries the earlier nights.
     # With several runners, this needs a distributed cache.
     - key: netsplit-previous-$CI_COMMIT_REF_SLUG
       paths: [netsplit-out/previous]
       when: always
   script:
-    - sh .ci/netsplit merge
+    - sh .ci/netsplit merge "$CI_PIPELINE_IID"
   artifacts:
     when: always
     paths: [netsplit-out/nightly]

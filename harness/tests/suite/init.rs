@@ -101,7 +101,10 @@ fn a_pipeline_joins_the_projects_own_and_names_what_a_runner_lacks() {
     assert!(output.contains("create them in .ci/netsplit: .env, key\n"), "{output}");
 
     let read = |name: &str| fs::read_to_string(directory.path().join(name)).expect(name);
-    assert!(!read(".gitlab/netsplit.yml").contains("merge_request_event"));
+    // Only a job outside the stage `.post` can start a merge request pipeline.
+    let pipeline = read(".gitlab/netsplit.yml");
+    let jobs: Vec<&str> = pipeline.split("\n\n").filter(|job| job.contains("== \"merge_request_event")).collect();
+    assert!(matches!(jobs[..], [job] if job.contains("stage: .post")), "{pipeline}");
     assert!(read(".ci/netsplit").contains("go build -o bin/ ./..."));
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Merges every new night, oldest first, and compares each with the last earlier night that has results.
+# Merges every new night, oldest first, and compares each with the earlier nights, back to the last finished night.
 # Exits with the code of the last merge that failed, or with code 2 (inconclusive) if there is no new night.
 set -euo pipefail
 shopt -s nullglob
@@ -38,6 +38,8 @@ for night in "$results"/nights/*; do
   fi
   if [ -f "$night/merged/results.json" ]; then
     since=(--since "$night/merged")
+  elif [ -f "$night/merged/runs.jsonl" ]; then
+    since+=(--since "$night/merged")
   fi
 done
 

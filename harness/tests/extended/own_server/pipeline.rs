@@ -81,7 +81,7 @@ fn night(project: &Project, number: usize, exit_code: i32) -> String {
         let command = step("shard").replace("${{ matrix.shard }}", shard).replace("${{ strategy.job-total }}", "2");
         job(project, 0, &format!("GITHUB_RUN_NUMBER={number}; {command}"));
     }
-    job(project, exit_code, step("merge"));
+    job(project, exit_code, &format!("GITHUB_RUN_ID={number}; {}", step("merge")));
     let results: Json =
         serde_json::from_str(&project.read("netsplit-out/nightly/results.json")).expect("the results are JSON");
     let mut statuses = Vec::new();
@@ -164,6 +164,15 @@ fn a_regression_test_that_cannot_find_its_bug_does_not_pass() {
 }
 
 #[test]
+fn a_campaign_does_not_pass_if_the_scenario_of_a_regression_test_breaks_another_rule() {
+    let project = repository();
+    job(&project, 1, &format!("{ADD_COPY}; {RECORD}"));
+    job(&project, 1, "netsplit replay --keep netsplit-regressions/once.json");
+    let output = job(&project, 2, &format!("git checkout -q links.py; {TRUNCATE}; {CALM}"));
+    assert!(output.contains("web/eventually/stored"), "{output}");
+}
+
+#[test]
 fn a_test_with_a_power_loss_does_not_pass_when_its_volume_becomes_shared() {
     let compose = format!("volumes: {{ data: }}\n{}", COMPOSE.replace("/data]", "'data:/data']"));
     let project =
@@ -185,6 +194,30 @@ fn bisect_does_not_trust_a_good_commit_on_another_branch() {
     let output = job(&project, 2, "netsplit bisect --good release");
     let advice = format!("with --good {}", job(&project, 0, "git rev-parse --short HEAD~2").trim());
     assert!(output.contains("common ancestor") && output.contains(&advice), "{output}");
+}
+
+#[test]
+fn bisect_keeps_an_ignored_file_that_an_old_commit_tracks() {
+    let project = repository();
+    commit(&project, "leak", "echo old >key");
+    commit(&project, "untrack", "git rm -q key; echo key >>.gitignore");
+    commit(&project, "bug", &format!("echo mine >key; {TRUNCATE}"));
+    job(&project, 1, RECORD);
+
+    assert!(job(&project, 0, "netsplit bisect --good HEAD~2").contains(": bug"));
+    assert_eq!(project.read("key"), "mine\n");
+    job(&project, 0, "git symbolic-ref HEAD");
+}
+
+#[test]
+fn a_retried_merge_is_compared_with_the_night_before() {
+    let project = repository();
+    commit(&project, "pipeline", "netsplit init --ci github --netsplit file:///netsplit");
+    night(&project, 9, 0);
+    commit(&project, "bug", ADD_COPY);
+    for _attempt in 0..2 {
+        assert_eq!(night(&project, 10, 1), "new once");
+    }
 }
 
 #[test]
