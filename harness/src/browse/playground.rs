@@ -4,16 +4,16 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use axum::Router;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use axum::{Router, middleware};
 use netsplit_learn::playground::{BadRequest, Playground, Reply};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-use super::serve::{html_response, security_middleware};
+use super::serve::{html_response, secured};
 
 /// The number of simulations that can run at once. Further requests wait.
 const MAX_SIMULATIONS: usize = 2;
@@ -36,9 +36,8 @@ pub(crate) async fn serve(listener: TcpListener, playground: Playground) -> io::
         .route("/capsule.json", download)
         .route("/history.jsonl", route(|playground, fields| playground.history(fields).map(attachment)))
         .fallback(|| async { (StatusCode::NOT_FOUND, "There is no such page. The playground starts at /.\n") })
-        .layer(middleware::from_fn(security_middleware))
         .with_state(Arc::new(Server { playground, simulations: Arc::new(Semaphore::new(MAX_SIMULATIONS)) }));
-    axum::serve(listener, router).await
+    axum::serve(listener, secured(router)).await
 }
 
 fn main_page(playground: &Playground, fields: &Fields) -> Result<Response, BadRequest> {

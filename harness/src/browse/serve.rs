@@ -10,14 +10,15 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use axum::Router;
-use axum::extract::{Path as Asked, Query, Request, State};
-use axum::http::{HeaderMap, HeaderName, StatusCode, header};
-use axum::middleware::{self, Next};
+use axum::extract::{Path as Asked, Query, State};
+use axum::http::{HeaderName, StatusCode, header};
+use axum::middleware;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use netsplit_input::untrusted;
 use netsplit_learn::{lessons, playground};
 use netsplit_report::layout::{TABLE_SCRIPT, content_security_policy};
+use netsplit_runtime::net::browser_guard;
 use tokio::net::TcpListener;
 
 use super::cache::RunCache;
@@ -40,11 +41,7 @@ pub async fn serve(listener: TcpListener, root: PathBuf) -> io::Result<()> {
 
 /// Builds the HTTP routes for the directory `root`.
 pub(super) fn router(root: PathBuf) -> Router {
-    Router::new()
-        .route("/", get(serve_index))
-        .route("/{*path}", get(serve_file))
-        .layer(middleware::from_fn(security_middleware))
-        .with_state(Arc::new(root))
+    secured(Router::new().route("/", get(serve_index)).route("/{*path}", get(serve_file)).with_state(Arc::new(root)))
 }
 
 type RootDirState = State<Arc<PathBuf>>;
@@ -124,34 +121,12 @@ fn file_response(path: &Path, bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, content_type)], bytes).into_response()
 }
 
-/// Returns whether a page of another site sent the request. A link that opens in a tab does not count, because users
-/// share addresses.
-fn is_from_other_site(headers: &HeaderMap, host: &str) -> bool {
-    if headers.get(header::ORIGIN).is_some_and(|origin| *origin != format!("http://{host}")) {
-        return true;
-    }
-
-    // Requests for images and frames have no `Origin`. Another port of this host is `same-site`.
-    let has = |name: &str, expected: &str| headers.get(name).is_some_and(|value| value == expected);
-    let is_foreign = has("sec-fetch-site", "cross-site") || has("sec-fetch-site", "same-site");
-    let is_prefetch = headers.contains_key("sec-purpose");
-    let opens_tab = has("sec-fetch-mode", "navigate") && has("sec-fetch-dest", "document") && !is_prefetch;
-    is_foreign && !opens_tab
+/// Rejects requests for other hosts and from other sites, and adds security headers to the responses.
+pub(super) fn secured(router: Router) -> Router {
+    browser_guard::protect(router.layer(middleware::map_response(add_security_headers)), [])
 }
 
-/// Middleware that rejects requests for hosts other than localhost and requests of other sites, and adds
-/// security headers to the response.
-pub(super) async fn security_middleware(request: Request, next: Next) -> Response {
-    let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    let name = host.rsplit_once(':').map_or(host, |(name, _port)| name);
-    if !["127.0.0.1", "localhost"].contains(&name) {
-        return (StatusCode::MISDIRECTED_REQUEST, "this server accepts requests only for localhost and 127.0.0.1\n")
-            .into_response();
-    }
-    if is_from_other_site(request.headers(), host) {
-        return (StatusCode::FORBIDDEN, "this server accepts no requests from other sites\n").into_response();
-    }
-    let mut response = next.run(request).await;
+async fn add_security_headers(mut response: Response) -> Response {
     let security_headers = [
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "no-referrer"),

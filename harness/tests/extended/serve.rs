@@ -264,3 +264,23 @@ mod redis {
         first_cluster.stop();
     }
 }
+
+#[test]
+fn a_node_rejects_a_foreign_host_and_a_form_from_another_site() {
+    let cluster = ServedCluster::start(&["ping-pong", "--nodes", "2", "--port", "0"]);
+    retry_until_status(200, || cluster.request("n1", "GET", "/", ""));
+
+    for (headers, status) in [
+        ("Host: other.example\r\n", "421"),
+        ("Host: localhost\r\nOrigin: https://other.example\r\n", "403"),
+        ("Host: localhost\r\nOrigin: http://localhost\r\n", "200"),
+        ("Host: n1\r\n", "200"),
+        ("", "200"),
+    ] {
+        let mut stream = TcpStream::connect(cluster.address("n1")).unwrap();
+        write!(stream, "POST /ping HTTP/1.0\r\n{headers}\r\n").unwrap();
+        let response = std::io::read_to_string(stream).unwrap();
+        assert_eq!(response.split(' ').nth(1), Some(status), "{headers}");
+    }
+    cluster.stop();
+}

@@ -20,7 +20,7 @@ use hyper_util::service::TowerToHyperService;
 
 use crate::causes::StreamCauses;
 use crate::net::call::CallError;
-use crate::net::{Net, Stream};
+use crate::net::{Backend, Net, Stream, browser_guard};
 use crate::node::{HTTP_PORT, NodeError, spawn};
 
 /// Serves `router` on [`HTTP_PORT`] until the host is stopped.
@@ -38,6 +38,13 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
 
 /// Serves the requests of one connection.
 pub(crate) async fn serve_connection(stream: Stream, router: Router) {
+    let router = match &stream.net.backend {
+        // Only `netsplit serve` has an address book. Its nodes call each other by name.
+        Backend::Real(Some(addresses)) => {
+            browser_guard::protect(router, addresses.keys().map(|(host, _)| host.clone()))
+        }
+        _ => router,
+    };
     let service = traced_service(&stream, router);
     let mut server = hyper::server::conn::http1::Builder::new();
     // The `Date` header reads the real clock.

@@ -16,11 +16,14 @@
 //! | [`packets`] | Packets from real programs, which manage their own connections |
 //! | [`rpc`] | Sequential requests on a dedicated port, for nodes and clients |
 //! | [`http`], [`http_client`], [`json`] | An HTTP server and client, a shareable client, and JSON helpers |
+//! | [`browser_guard`] | Keeps web pages from reaching a server on the loopback interface |
 //! | [`call`] | Errors that state whether a failed request took effect |
 //! | `frame` | A frame format that detects truncation and corruption |
 //! | [`tcp`] | The TCP of simulated hosts, over turmoil's network |
 //! | `socket` | Simulated sockets in a simulation, and tokio's sockets on a real machine |
 
+#[doc(hidden)]
+pub mod browser_guard;
 pub mod call;
 #[doc(hidden)]
 pub mod conditions;
