@@ -87,6 +87,14 @@ fn the_restart_policy_decides_whether_a_service_comes_back() {
 }
 
 #[test]
+fn a_service_stays_down_after_its_last_permitted_restart() {
+    project_with("environment: {CRASH: 2}, restart: 'on-failure:2'", "").run(0);
+    project_with("environment: {CRASH: 2}, restart: 'on-failure:1'", "")
+        .run(3)
+        .assert_output_contains("limit of restarts");
+}
+
+#[test]
 fn the_error_names_the_service_that_failed_and_not_the_one_that_waited() {
     for (keys, expected) in [
         ("command: [sh, -c, 'echo no such table; exit 3']", ["it exited with status 3", "no such table"]),

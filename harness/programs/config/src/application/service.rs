@@ -50,6 +50,9 @@ pub struct Service {
     pub health_check: Option<HealthCheck>,
     /// Whether the program is restarted after it exits on its own.
     pub restart: RestartPolicy,
+    /// The number of restarts after which the restart policy gives up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_restarts: Option<u32>,
     /// The Linux number of the signal that stops the program gracefully. Defaults to `SIGTERM`.
     pub stop_signal: Option<i32>,
     /// The time between the stop signal and `SIGKILL`, in milliseconds. Defaults to 10 seconds.
@@ -82,6 +85,7 @@ impl Default for Service {
             depends_on: BTreeMap::new(),
             health_check: None,
             restart: RestartPolicy::No,
+            max_restarts: None,
             stop_signal: None,
             stop_grace_ms: None,
             job: false,

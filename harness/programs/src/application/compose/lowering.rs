@@ -152,6 +152,10 @@ impl Lowering<'_> {
                 Restart::OnFailure { .. } => RestartPolicy::OnFailure,
                 Restart::Always => RestartPolicy::Always,
             },
+            max_restarts: match definition.restart {
+                Restart::OnFailure { max_attempts } => max_attempts,
+                Restart::No | Restart::Always => None,
+            },
             stop_signal: container.stop_signal.as_deref().map(signal_number).transpose()?,
             stop_grace_ms: definition.stop_grace_period.map(to_millis),
             ..Service::default()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_compose::{Container, Diagnostic, Location, Project, Restart, Service};
+use netsplit_compose::{Container, Diagnostic, Location, Project, Service};
 
 use super::{display_path, format_names};
 
@@ -41,9 +41,6 @@ impl Warnings {
         }
         if !service.extra_hosts.is_empty() {
             self.add_unused("extra_hosts", &service.location);
-        }
-        if matches!(service.restart, Restart::OnFailure { max_attempts: Some(_) }) {
-            self.add_unused("restart: on-failure:N", &service.location);
         }
         for (target, output) in &container.missing_outputs {
             let Some(path) = &output.local_path else { continue };

@@ -1,4 +1,4 @@
-"""A set over HTTP that the tests of services run. It exits with status 1 on its third write if CRASH is set."""
+"""A set over HTTP that the tests of services run. It exits with status 1 on its third write, CRASH times."""
 
 import json
 import os
@@ -17,8 +17,8 @@ while True:
         with open("items", "a+") as items:
             if request[0] == "PUT":
                 writes += 1
-                if writes == 3 and "CRASH" in os.environ and not os.path.exists("crashed"):
-                    open("crashed", "w").close()
+                if writes == 3 and "CRASH" in os.environ and not os.path.exists("crashed" + os.environ["CRASH"]):
+                    open("crashed2" if os.path.exists("crashed1") else "crashed1", "w").close()
                     sys.exit(1)
                 items.write(request[1][1:] + "\n")
             items.seek(0)

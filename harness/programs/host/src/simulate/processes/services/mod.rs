@@ -70,6 +70,8 @@ struct ServiceNode {
     /// The time at which the current process started, or `None` if the service's command is not running.
     running_since: Option<Duration>,
     startup_failures: usize,
+    /// The number of exits since the workload began, or since a fault last stopped the program.
+    exit_count: u32,
     /// Whether another service has the condition `service_healthy` on this service.
     needs_health_check: bool,
     /// The result of the last failed health check.
@@ -152,6 +154,10 @@ impl Services {
     pub(super) fn record_start(&mut self, node_index: usize, is_preparing: bool, now: Duration) {
         if let Some(node) = self.nodes.get_mut(&node_index) {
             node.phase = node.phase.max(Phase::Starting);
+            // The last process did not exit, so this is a manual start, with which Docker resets its count.
+            if node.running_since.is_some() {
+                node.exit_count = 0;
+            }
             node.running_since = (!is_preparing).then_some(now);
         }
     }
@@ -170,6 +176,7 @@ impl ServiceNode {
             phase: Phase::Waiting,
             running_since: None,
             startup_failures: 0,
+            exit_count: 0,
             health_error: None,
             is_server: false,
             stays_down: false,
@@ -190,9 +197,13 @@ impl ServiceNode {
     fn restarts_after(&self, status: i32) -> bool {
         match self.definition.restart {
             RestartPolicy::No => false,
-            RestartPolicy::OnFailure => status != 0,
+            RestartPolicy::OnFailure => status != 0 && !self.is_out_of_restarts(),
             RestartPolicy::Always => true,
         }
+    }
+
+    fn is_out_of_restarts(&self) -> bool {
+        self.definition.max_restarts.is_some_and(|limit| self.exit_count > limit)
     }
 }
 
@@ -222,10 +233,12 @@ impl Programs {
 impl ProgramsState {
     /// Returns the text that is appended to the description of a node's exit.
     pub(super) fn restart_note(&self, node_index: usize) -> &'static str {
-        match self.services.nodes.get(&node_index).filter(|node| node.stays_down).map(|node| node.definition.restart) {
-            Some(RestartPolicy::No) => " (it stays down, because it has no restart policy)",
-            Some(RestartPolicy::OnFailure) => " (it stays down, because it restarts only after a failure)",
-            Some(RestartPolicy::Always) | None => "",
+        let Some(node) = self.services.nodes.get(&node_index).filter(|node| node.stays_down) else { return "" };
+        match node.definition.restart {
+            _ if node.is_out_of_restarts() => " (it stays down, because it has reached its limit of restarts)",
+            RestartPolicy::No => " (it stays down, because it has no restart policy)",
+            RestartPolicy::OnFailure => " (it stays down, because it restarts only after a failure)",
+            RestartPolicy::Always => "",
         }
     }
 
@@ -239,7 +252,8 @@ impl ProgramsState {
         let is_failed_restart = program.start_count > 1
             && (node.uptime(now) < FAILED_RESTART_WINDOW || node.is_server && program.listening_ports.is_empty());
         node.running_since = None;
-        node.stays_down = !node.restarts_after(status) && !is_failed_restart;
+        node.exit_count += u32::from(!is_startup);
+        node.stays_down = node.is_out_of_restarts() || !node.restarts_after(status) && !is_failed_restart;
         if !is_startup {
             return false;
         }
