@@ -17,7 +17,10 @@ pub struct FaultEvidence<'h> {
     pub progress: FaultProgress,
     /// Whether a write began before the fault, or was acknowledged during it.
     pub has_data_to_lose: bool,
-    pub(crate) ended_at: Option<usize>,
+    /// The position at which the fault began.
+    pub began_at: usize,
+    /// The position at which the fault ended, if it did.
+    pub ended_at: Option<usize>,
 }
 
 /// How far the requests followed a fault, from the weakest evidence to the strongest. If the history has a data type,
@@ -65,7 +68,7 @@ impl Load {
             } else {
                 FaultProgress::AnsweredAfter
             };
-            FaultEvidence { name: event.f, progress, has_data_to_lose, ended_at }
+            FaultEvidence { name: event.f, progress, has_data_to_lose, began_at, ended_at }
         };
         pair_jepsen_actions(pair_own_actions(events)).into_iter().map(follow).collect()
     }

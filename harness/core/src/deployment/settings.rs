@@ -51,8 +51,8 @@ pub struct NodeSettings {
     pub has_known_design: bool,
     /// The nodes run services with different roles, which find each other by name. One node cannot replace another.
     pub has_services: bool,
-    /// A run is inconclusive if none of its faults had an effect.
-    pub requires_effective_fault: bool,
+    /// A correct system may consist of nodes that never communicate, which no partition can affect.
+    pub may_have_independent_nodes: bool,
 }
 
 impl NodeSettings {
@@ -78,6 +78,6 @@ impl NodeSettings {
         has_unstructured_logs: false,
         has_known_design: true,
         has_services: false,
-        requires_effective_fault: true,
+        may_have_independent_nodes: false,
     };
 }

@@ -22,7 +22,8 @@
 //! response as a read. A run's setup counts too, so a simulated system gets its first write at about 0 s, unless long
 //! timeouts delay its start. The load on a real program begins after its `startup_timeout`, which defaults to 3 s.
 //!
-//! [`precedence`](super::precedence) adds the findings that are not about a model, such as a failure to recover.
+//! [`precedence`](super::precedence) adds the findings that are not about a model, such as a failure to recover. A run also
+//! needs a fault that had an effect, and a response from a node that was restarted.
 //!
 //! The [contract](super::contract) records whether the design guarantees the model, does not, or excludes a fault of the run.
 //! That changes the wording of the verdict, but not the exit code. The contract also chooses the model:

@@ -1,6 +1,8 @@
 //! Measures how each fault affected messages, operations, connections and stored bytes. A fault that had no effect
 //! tested nothing.
 
+pub(super) mod untested;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -4,6 +4,7 @@ use netsplit_checker::{Cause, Evidence, Operation, Verdict};
 
 use super::availability::MainPhase;
 use super::decide::Outcome;
+use super::effects::untested::{find_idle_faults, find_untested_restarts};
 use super::precedence::{Detection, Source, Sources};
 use super::{CheckerResult, Effect, Run, SETUP_CHECKER, invariants, unanswered};
 use crate::model::Model;
@@ -31,7 +32,7 @@ pub struct CommonSources<'r> {
 
 impl Sources for CommonSources<'_> {
     fn find(&self, source: Source) -> Vec<Detection> {
-        let CommonSources { case, recording, operations, main_phase, fault_effects, .. } = self;
+        let CommonSources { case, recording, operations, main_phase, .. } = self;
         match source {
             Source::UnsupportedFeatures => self.unsupported_features(),
             Source::StuckNodes => recording.stuck.iter().cloned().map(Detection::Stuck).collect(),
@@ -46,13 +47,13 @@ impl Sources for CommonSources<'_> {
             Source::Invariants => results(recording.contradictions.iter().map(invariants::violation_to_result)),
             Source::Unanswered => results(unanswered::check_unanswered_requests(case, operations)),
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
-            Source::IdleFaults if fault_effects.is_empty() || fault_effects.iter().any(Effect::is_effective) => {
-                Vec::new()
-            }
             Source::IdleFaults => {
-                vec![Detection::Vacuous("none of the planned faults affected a message or an operation".to_owned())]
+                Vec::from_iter(find_idle_faults(self).map(|reason| Detection::Vacuous(reason.into())))
             }
-            Source::MissingEvidence => Vec::from_iter(self.missing_evidence.clone()),
+            Source::MissingEvidence => {
+                let untested_restarts = || find_untested_restarts(self).map(|reason| Detection::Doubt(reason.into()));
+                Vec::from_iter(self.missing_evidence.clone().or_else(untested_restarts))
+            }
             // The other sources apply only to real programs.
             _ => Vec::new(),
         }

@@ -6,12 +6,13 @@ use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::objects::unique::Unique;
-use netsplit_checker::{Actor, Cause, Checker, Event, Evidence, History, Kind, Operation, Value, Verdict};
+use netsplit_checker::{Actor, Cause, Checker, Event, History, Value, Verdict};
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
+use super::failures::{EchoChecker, SuccessChecker};
 use super::options::WorkloadKind;
-use crate::recording::error_kinds::{ErrorKind, ErrorKinds};
+use crate::recording::error_kinds::ErrorKinds;
 
 /// Returns the checkers for the configured workload. `error_kinds` holds the classification of each error that the
 /// clients saw.
@@ -23,7 +24,7 @@ pub(crate) fn build_checkers(
     let settled_from = Some(guarantee.settled_from);
     let set_checker = SetFull { linearizable: false, settled_from };
     let mut checkers: Vec<Box<dyn Checker>> = match options.workload {
-        WorkloadKind::Echo => vec![Box::new(EchoChecker)],
+        WorkloadKind::Echo => vec![Box::new(EchoChecker(error_kinds.clone()))],
         WorkloadKind::UniqueIds => vec![Box::new(Unique)],
         WorkloadKind::Broadcast => vec![Box::new(BroadcastChecker(set_checker))],
         WorkloadKind::GSet => vec![Box::new(set_checker)],
@@ -41,27 +42,6 @@ fn isolation_checkers(options: &Maelstrom, checker_name: &'static str) -> Vec<Bo
     let level =
         |level: &String| Box::new(IsolationChecker { name: checker_name, level: level.clone() }) as Box<dyn Checker>;
     options.consistency_models.iter().map(level).collect()
-}
-
-/// Checks that at least one `echo` request succeeded.
-struct EchoChecker;
-
-impl Checker for EchoChecker {
-    fn name(&self) -> &'static str {
-        "echo"
-    }
-
-    fn check(&self, history: &History) -> Verdict {
-        let Ok(operations) = history.operations() else {
-            return Verdict::Unknown(Cause::Undecided("the history's invocations and completions do not match".into()));
-        };
-        // A response with the wrong value is reported as a protocol error of its node, and never completes as `ok`.
-        if operations.iter().any(Operation::is_ok) {
-            Verdict::VALID
-        } else {
-            Verdict::vacuous("no `echo` request succeeded")
-        }
-    }
 }
 
 /// Checks the broadcast workload as a set, treating each `broadcast` as an `add`.
@@ -119,50 +99,5 @@ impl Checker for IsolationChecker {
             Ok(result) => result.verdict,
             Err(error) => Verdict::Unknown(Cause::Undecided(error.to_string())),
         }
-    }
-}
-
-/// Checks that each request type succeeded at least once, like Maelstrom's `stats` checker. Otherwise a node that never
-/// responds would pass.
-struct SuccessChecker(ErrorKinds);
-
-/// A compare-and-set counts as unsupported after this many errors, if it never succeeded and never reported a mismatch.
-const MIN_CAS_ERRORS: usize = 10;
-
-impl Checker for SuccessChecker {
-    fn name(&self) -> &'static str {
-        "answers"
-    }
-
-    fn check(&self, history: &History) -> Verdict {
-        // Each entry holds a request type, the index of its first event, and whether any request of that type
-        // succeeded.
-        let mut request_types: Vec<(&str, u64, bool)> = Vec::new();
-        for event in history.client_events() {
-            match request_types.iter_mut().find(|(f, ..)| *f == event.f) {
-                Some((.., succeeded)) => *succeeded |= event.kind == Kind::Ok,
-                None => request_types.push((event.f, event.index, false)),
-            }
-        }
-        let never_successful_types = request_types.iter().filter(|(.., succeeded)| !succeeded);
-        // A correct node may reject every compare-and-set.
-        let cas_errors = history.events().filter(|event| event.f == "cas" && event.kind != Kind::Invoke);
-        let cas_errors: Vec<ErrorKind> = cas_errors.filter_map(|event| Some(self.0.get(event.error?)?.kind)).collect();
-        let may_support_cas = cas_errors.len() < MIN_CAS_ERRORS || cas_errors.contains(&ErrorKind::Mismatch);
-        let violations =
-            never_successful_types.filter(|(f, ..)| *f != "cas" || !may_support_cas).map(|(f, first_index, _)| {
-                let reason = history.events().find(|event| event.f == *f && event.kind != Kind::Invoke);
-                let reason = reason.and_then(|event| event.error).unwrap_or("the run ended before a response arrived");
-                Evidence {
-                    anomaly: "never-answered".into(),
-                    summary: format!("no `{f}` request succeeded on any node"),
-                    operations: vec![*first_index],
-                    steps: vec![format!("The first such request was #{first_index}: {reason}")],
-                    culprit: Some(*first_index),
-                    ..Evidence::default()
-                }
-            });
-        let violations: Vec<Evidence> = violations.collect();
-        if violations.is_empty() { Verdict::VALID } else { Verdict::Invalid(violations) }
     }
 }

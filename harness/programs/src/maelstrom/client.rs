@@ -1,5 +1,6 @@
-//! The client for Maelstrom nodes. It has at most one request in flight, and ignores late responses.
+//! The client for Maelstrom nodes, which translates operations to requests and responses to history values.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,45 +8,65 @@ use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::net::datagram::DatagramSocket;
 use netsplit_workloads::{Client, Invocation, Op};
 use serde_json::{Value as Json, json};
-use tokio::time::timeout;
 
-use super::address::{self, PORT};
+use super::Maelstrom;
 use super::errors::RequestError;
 use super::kafka::Consumer;
-use super::message::{Message, body_type, into_object};
-use super::options::WorkloadKind;
-use super::{Maelstrom, validation};
-
-/// Sends requests to nodes and waits for their responses.
-pub(super) struct RpcClient {
-    net: Net,
-    workload: WorkloadKind,
-    request_timeout: Duration,
-    socket: Option<DatagramSocket>,
-    last_msg_id: u64,
-}
+use super::options::WorkloadKind::{self, Broadcast, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister};
+use super::rpc::RpcClient;
 
 struct MaelstromClient {
     rpc: RpcClient,
+    workload: WorkloadKind,
+    nodes: Vec<Arc<str>>,
     consumer: Consumer,
+    has_main_phase_ended: bool,
+    /// The node that served the last operation, if the planned node declined it.
+    substitute: Option<Arc<str>>,
 }
 
 /// Creates a client whose requests time out after `request_timeout`.
-pub(crate) fn new_client(options: &Maelstrom, net: &Net, request_timeout: Duration) -> Box<dyn Client> {
-    let rpc = RpcClient { net: net.clone(), workload: options.workload, request_timeout, socket: None, last_msg_id: 0 };
-    Box::new(MaelstromClient { rpc, consumer: Consumer::default() })
+pub(crate) fn new_client(
+    options: &Maelstrom,
+    net: &Net,
+    request_timeout: Duration,
+    nodes: &[String],
+) -> Box<dyn Client> {
+    Box::new(MaelstromClient {
+        rpc: RpcClient::new(net.clone(), options.workload, request_timeout),
+        workload: options.workload,
+        nodes: nodes.iter().map(|node| node.as_str().into()).collect(),
+        consumer: Consumer::default(),
+        has_main_phase_ended: false,
+        substitute: None,
+    })
 }
 
 impl Client for MaelstromClient {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-        let MaelstromClient { rpc, consumer } = self;
-        match rpc.workload {
-            WorkloadKind::Kafka => consumer.invoke(rpc, node, op).boxed_local(),
-            _ => rpc.invoke(node, op).boxed_local(),
+        self.substitute = None;
+        match self.workload {
+            Kafka => self.consumer.invoke(&mut self.rpc, node, op).boxed_local(),
+            LinKv | TxnListAppend | TxnRwRegister if self.has_main_phase_ended => {
+                self.read_from_any_node(node, op).boxed_local()
+            }
+            _ => async { Ok(self.request(node, op).await?) }.boxed_local(),
         }
+    }
+
+    /// The final operations of the other workloads exist only to test a restart that no other request followed.
+    fn can_send(&self, node: &str, _op: &Op) -> bool {
+        self.workload.needs_convergence() || self.workload == LinKv || !self.rpc.is_original_process(node)
+    }
+
+    fn ended_at(&self) -> Option<Arc<str>> {
+        self.substitute.clone()
+    }
+
+    fn stop_failover(&mut self) {
+        self.has_main_phase_ended = true;
     }
 }
 
@@ -54,80 +75,70 @@ pub(super) fn history_value(result: Json) -> Value {
     Op::new("", [result]).value()
 }
 
-impl RpcClient {
-    async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+/// Converts a list to the elements of a set. Maelstrom accepts `null` for an empty list, and ignores repetitions.
+fn set_elements(list: Json) -> Value {
+    let list = history_value(list);
+    let mut seen = BTreeSet::new();
+    Value::list(list.as_list().unwrap_or_default().iter().filter(|element| seen.insert(*element)).cloned())
+}
+
+/// Replaces each read of 0 with a read of an empty register. No client writes 0, and Maelstrom accepts it for a missing
+/// key, which is what a Go map returns.
+fn without_zero_reads(mut txn: Json) -> Json {
+    for step in txn.as_array_mut().into_iter().flatten().filter(|step| step[2] == 0) {
+        step[2] = Json::Null;
+    }
+    txn
+}
+
+impl MaelstromClient {
+    /// Performs a final read. A correct node may decline every request, for example while it is not the leader, so an
+    /// error response counts as recovery if another node serves the read.
+    async fn read_from_any_node(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+        let error = match self.request(node, op).await {
+            Err(error) if error.is_error_response() => error,
+            result => return Ok(result?),
+        };
+
+        for peer in self.nodes.clone().into_iter().filter(|peer| peer != node) {
+            if let Ok(value) = self.request(&peer, op).await {
+                self.substitute = Some(peer);
+                return Ok(value);
+            }
+        }
+        Err(error.into())
+    }
+
+    async fn request(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, RequestError> {
         let first_arg = || op.args.first().cloned().unwrap_or_default();
         let key = || json!(op.key().trim_start_matches('k').parse::<i64>().unwrap_or_default());
         let request = match (op.f.as_str(), self.workload) {
             ("echo", _) => json!({ "echo": first_arg() }),
             ("broadcast", _) => json!({ "message": first_arg() }),
-            ("add", WorkloadKind::GSet) => json!({ "element": first_arg() }),
+            ("add", GSet) => json!({ "element": first_arg() }),
             ("add", _) => json!({ "delta": first_arg() }),
-            ("read", WorkloadKind::LinKv) => json!({ "key": key() }),
+            ("read", LinKv) => json!({ "key": key() }),
             ("write", _) => json!({ "key": key(), "value": first_arg() }),
             ("cas", _) => json!({ "key": key(), "from": first_arg(), "to": op.args.get(1) }),
             ("txn", _) => json!({ "txn": op.args }),
             _ => json!({}),
         };
-        let body = match self.call(node, &op.f, request).await {
-            Ok(body) => body,
+
+        let mut body = match self.rpc.call(node, &op.f, request).await {
             // A missing key means that the register is empty, which is a successful read.
-            Err(error) if error.is_missing_key() && op.f == "read" && self.workload == WorkloadKind::LinKv => {
-                return Ok(Value::Nil);
-            }
-            Err(error) => return Err(error.into()),
+            Err(error) if error.is_missing_key() && op.f == "read" && self.workload == LinKv => return Ok(Value::Nil),
+            result => result?,
         };
-        let field_value = |field: &str| history_value(body[field].clone());
-        Ok(match op.f.as_str() {
-            "echo" => field_value("echo"),
-            "generate" => field_value("id"),
-            "read" if self.workload == WorkloadKind::Broadcast => field_value("messages"),
-            "read" => field_value("value"),
-            "txn" => field_value("txn"),
+
+        Ok(match (op.f.as_str(), self.workload) {
+            ("echo", _) => history_value(body["echo"].take()),
+            ("generate", _) => history_value(body["id"].take()),
+            ("read", Broadcast) => set_elements(body["messages"].take()),
+            ("read", GSet) => set_elements(body["value"].take()),
+            ("read", _) => history_value(body["value"].take()),
+            ("txn", TxnRwRegister) => history_value(without_zero_reads(body["txn"].take())),
+            ("txn", _) => history_value(body["txn"].take()),
             _ => op.value(),
         })
-    }
-
-    /// Sends a request to `node` and returns the response body. An invalid response counts as lost, because its meaning
-    /// is unknown.
-    pub(super) async fn call(
-        &mut self,
-        node: &Arc<str>,
-        request_type: &str,
-        request: Json,
-    ) -> Result<Json, RequestError> {
-        let to_not_sent_error = |error: std::io::Error| CallError::NotSent(error.to_string());
-        if self.socket.is_none() {
-            self.socket = Some(self.net.bind_datagram_socket(0).await.map_err(to_not_sent_error)?);
-        }
-        let socket = self.socket.as_ref().expect("the socket was opened above");
-        self.last_msg_id += 1;
-        let (client_name, msg_id) = (address::client_name(socket.port()), self.last_msg_id);
-        let mut body = into_object(request);
-        body.insert("type".into(), request_type.into());
-        body.insert("msg_id".into(), msg_id.into());
-        let message = Message::new(&client_name, node, body);
-        let exchange = address::exchange_id(&client_name, msg_id, false);
-        socket.send((node, PORT), exchange, &message.to_line(), message.summary().as_bytes(), Duration::ZERO);
-        let response = async {
-            loop {
-                let (_, line) = socket.receive().await.ok()?;
-                let response = Message::parse(&line).ok().filter(|response| response.in_reply_to() == Some(msg_id));
-                if let Some(response) = response {
-                    return Some(response.body);
-                }
-            }
-        };
-        let timeout_error =
-            || CallError::Lost(format!("no answer within {}", humantime::format_duration(self.request_timeout)));
-        let body = timeout(self.request_timeout, response).await.ok().flatten().ok_or_else(timeout_error)?;
-        if let Some(invalid_response) = validation::validate(self.workload, &message.body, &body) {
-            return Err(CallError::Lost(format!("{node} {}", invalid_response.history_text())).into());
-        }
-        if body_type(&body) == "error" {
-            let code = body.get("code").and_then(Json::as_i64).unwrap_or_default();
-            return Err(RequestError::from_message(code, body.get("text").and_then(Json::as_str).unwrap_or("no text")));
-        }
-        Ok(body.into())
     }
 }

@@ -1,13 +1,15 @@
 //! Maelstrom's error codes and their effect on the outcome of an operation.
 //!
-//! The source is the section "Errors" of `doc/protocol.md` in `jepsen-io/maelstrom`. Every code is a legal response, so
-//! an error is never a finding by itself. A *definite* error guarantees that the operation did not happen and never
-//! will.
+//! The source is the section "Errors" of `doc/protocol.md` in `jepsen-io/maelstrom`. A *definite* error guarantees that
+//! the operation did not happen and never will.
 
 use netsplit_runtime::net::call::CallError;
+use serde_json::Value as Json;
 
+use super::message::Body;
 use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
+const TIMEOUT: i64 = 0;
 const KEY_DOES_NOT_EXIST: i64 = 20;
 const PRECONDITION_FAILED: i64 = 22;
 
@@ -29,12 +31,22 @@ pub(super) struct RequestError {
 }
 
 impl RequestError {
+    /// Builds the error from the body of a node's error message. Maelstrom's Go library omits the code of a timeout.
+    pub(super) fn from_body(body: &Body) -> RequestError {
+        let code = body.get("code").and_then(Json::as_i64).unwrap_or(TIMEOUT);
+        RequestError::from_message(code, body.get("text").and_then(Json::as_str).unwrap_or("no text"))
+    }
+
     /// Builds the error from the numeric error code and the text of a node's error message.
-    pub(super) fn from_message(code: i64, text: &str) -> RequestError {
+    fn from_message(code: i64, text: &str) -> RequestError {
         let reason = format!("error {code}: {text}");
         let error = if DEFINITE_CODES.contains(&code) { CallError::Refused(reason) } else { CallError::Lost(reason) };
         let kind = if MISMATCH_CODES.contains(&code) { ErrorKind::Mismatch } else { ErrorKind::ErrorResponse };
         RequestError { code: Some(code), error: record_error_kind(kind, error) }
+    }
+
+    pub(super) fn is_error_response(&self) -> bool {
+        self.code.is_some()
     }
 
     pub(super) fn is_missing_key(&self) -> bool {

@@ -12,8 +12,9 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
 
 use super::Maelstrom;
-use super::client::{RpcClient, history_value};
+use super::client::history_value;
 use super::errors::RequestError;
+use super::rpc::RpcClient;
 use super::transactions::KeyPool;
 
 /// On average, one in this many client operations is an `assign`, which selects the logs to poll.
@@ -21,6 +22,10 @@ const ASSIGN_ONE_IN: u32 = 16;
 
 /// The number of logs that each final poll requests.
 const FINAL_POLL_BATCH_SIZE: usize = 10;
+
+/// The number of consecutive empty responses after which a final poll has reached the end of its logs. Maelstrom also
+/// repeats its final polls, because a node may read a stale log from `seq-kv`.
+const FINAL_EMPTY_POLLS: usize = 10;
 
 /// A client's position in each of its assigned logs.
 #[derive(Default)]
@@ -89,14 +94,11 @@ impl Consumer {
         }
     }
 
-    /// Assigns the logs in `op` to this consumer. Each log resumes from the consumer's own position if it has one, and
-    /// otherwise after the committed offset.
+    /// Assigns the logs in `op` to this consumer. Each log resumes from the consumer's own position if it has one.
+    /// Maelstrom's client requests the committed offsets too, but always starts a new log at offset 0.
     async fn assign(&mut self, rpc: &mut RpcClient, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-        let response = rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?;
-        let offset_after_commit =
-            |key: &str| response["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
-        let start_offset =
-            |key: &str| self.next_offsets.get(key).copied().or_else(|| offset_after_commit(key)).unwrap_or_default();
+        rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?;
+        let start_offset = |key: &str| self.next_offsets.get(key).copied().unwrap_or_default();
         self.next_offsets =
             op.args.iter().filter_map(Json::as_str).map(|key| (key.to_owned(), start_offset(key))).collect();
         Ok(Value::list(op.args.iter().filter_map(Json::as_str).map(Value::from)))
@@ -104,7 +106,8 @@ impl Consumer {
 
     async fn poll(&mut self, rpc: &mut RpcClient, node: &Arc<str>) -> Result<Map<String, Json>, RequestError> {
         let response = rpc.call(node, "poll", json!({ "offsets": self.next_offsets })).await?;
-        let messages = response["msgs"].as_object().cloned().unwrap_or_default();
+        let mut messages = response["msgs"].as_object().cloned().unwrap_or_default();
+        messages.retain(|key, pairs| self.next_offsets.contains_key(key) && !pairs.is_null());
         for (key, pairs) in &messages {
             let last_offset = pairs.as_array().and_then(|pairs| pairs.iter().filter_map(|pair| pair[0].as_i64()).max());
             if let (Some(last_offset), Some(next_offset)) = (last_offset, self.next_offsets.get_mut(key)) {
@@ -142,15 +145,15 @@ async fn poll_to_end(
     messages_by_key: &mut BTreeMap<String, Vec<Json>>,
 ) -> Result<(), RequestError> {
     let mut consumer = Consumer { next_offsets: keys.iter().map(|&key| (key.to_owned(), 0)).collect() };
-    loop {
+    let mut empty_polls = 0;
+    while empty_polls < FINAL_EMPTY_POLLS {
         let mut has_more = false;
         for (key, pairs) in consumer.poll(rpc, node).await? {
             let pairs = pairs.as_array().cloned().unwrap_or_default();
             has_more |= !pairs.is_empty();
             messages_by_key.entry(key).or_default().extend(pairs);
         }
-        if !has_more {
-            return Ok(());
-        }
+        empty_polls = if has_more { 0 } else { empty_polls + 1 };
     }
+    Ok(())
 }

@@ -78,7 +78,14 @@ impl Message {
         if !is_to_node && !body.get("type").is_some_and(Json::is_string) {
             return Err(malformed_error("its `body` has no `type`"));
         }
-        Ok(Message { src, dest, body, has_id: fields.contains_key("id") })
+        let id = fields.remove("id");
+        if id.as_ref().is_some_and(|id| !is_integer(id)) {
+            return Err(malformed_error("its `id` is not an integer"));
+        }
+        if let Some(name) = fields.keys().next() {
+            return Err(malformed_error(&format!("the field {} belongs inside `body`", quote(name))));
+        }
+        Ok(Message { src, dest, body, has_id: id.is_some() })
     }
 
     /// Creates a message from `src` to `dest`.
@@ -89,11 +96,6 @@ impl Message {
     /// Returns the `type` field of the body, or an empty string if it is missing.
     pub(super) fn message_type(&self) -> &str {
         body_type(&self.body)
-    }
-
-    /// Returns the `msg_id` field of the body. A response repeats this ID in its `in_reply_to` field.
-    pub(super) fn msg_id(&self) -> Option<u64> {
-        self.body.get("msg_id").and_then(Json::as_u64)
     }
 
     /// Returns the `msg_id` of the request that this message responds to.
@@ -134,6 +136,10 @@ pub(super) fn body_type(body: &Body) -> &str {
     body.get("type").and_then(Json::as_str).unwrap_or_default()
 }
 
+pub(super) fn is_integer(value: &Json) -> bool {
+    value.is_i64() || value.is_u64()
+}
+
 /// Returns the fields of a JSON object, or an empty map for any other value.
 pub(super) fn into_object(json: Json) -> Body {
     match json {
@@ -155,6 +161,8 @@ mod tests {
             (r#"{"src": 1, "dest": "c1", "body": {}}"#, "malformed-message", "its `src` is not a string"),
             (r#"{"src": "n1", "dest": "c1"}"#, "malformed-message", "it has no `body`"),
             (r#"{"src": "n1", "dest": "c1", "body": {}}"#, "malformed-message", "its `body` has no `type`"),
+            (r#"{"src": "n1", "dest": "n2", "body": {}, "id": null}"#, "malformed-message", "`id` is not an integer"),
+            (r#"{"src": "n1", "dest": "n2", "body": {}, "x": 1}"#, "malformed-message", "`x` belongs inside `body`"),
         ] {
             let error = Message::parse(line.as_bytes()).expect_err(line);
             assert!(error.anomaly == expected_anomaly && error.description.contains(expected_text), "{error:?}");
@@ -183,6 +191,5 @@ mod tests {
             "{\"id\":4,\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"x\": 1.50, \"type\": \"gossip\", \"msg_id\": 7}}\n"
         );
         assert_eq!(message.summary(), r#"{"type":"gossip","x":1.5}"#);
-        assert_eq!(message.msg_id(), Some(7));
     }
 }

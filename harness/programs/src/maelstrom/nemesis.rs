@@ -24,32 +24,46 @@ const MEAN_INTERVAL_MS: u64 = 10_000;
 /// The minimum duration of a partition.
 const MIN_DURATION_MS: u64 = 500;
 
-/// Generates the partition schedule. The first partition starts in the first half of the run, even if the run is short.
+/// The minimum duration of the first partition, in which even nodes that gossip rarely send a message.
+const MIN_FIRST_DURATION_MS: u64 = 5000;
+
+const SHAPES: [Nemesis; 5] = [HALVES, ISOLATE_ONE, UNIFORM_SIZE, BRIDGE, MAJORITIES_RING];
+
+/// The shapes that leave a path between any two nodes. They miss a sparse topology if it uses only the remaining links.
+const CONNECTED_SHAPES: [&str; 2] = [BRIDGE.name, MAJORITIES_RING.name];
+
+/// Generates the partition schedule. A short run may have only one partition, so the first partition starts in the first
+/// half of the run, lasts long enough to block a message, and disconnects the cluster.
 fn generate_schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase) -> Schedule {
     let length_ms = to_millis(phase.length);
     let max_duration_ms = (2 * MEAN_INTERVAL_MS * u64::from(phase.calm_permille) / 1000).max(2 * MIN_DURATION_MS);
     let mut schedule = Schedule::new();
     let mut start_ms = rng.random_range(0..=max_duration_ms.min(length_ms / 2));
     while start_ms + MIN_DURATION_MS < length_ms && cluster.nodes.len() > 1 {
-        let duration_ms = rng.random_range(MIN_DURATION_MS..=max_duration_ms).min(length_ms - start_ms);
+        let is_first = schedule.is_empty();
+        let min_duration_ms = if is_first { MIN_FIRST_DURATION_MS.min(max_duration_ms / 2) } else { MIN_DURATION_MS };
+        let duration_ms =
+            rng.random_range(MIN_DURATION_MS..=max_duration_ms).max(min_duration_ms).min(length_ms - start_ms);
         let id = u32::try_from(schedule.len()).expect("a schedule has fewer than 2^32 steps");
         schedule.push(Step {
             id,
             at_ms: start_ms,
             lasts_ms: duration_ms,
             mid_sync: false,
-            fault: random_partition(rng, cluster),
+            fault: random_partition(rng, cluster, if is_first { &CONNECTED_SHAPES } else { &[] }),
         });
         start_ms += duration_ms + rng.random_range(MIN_DURATION_MS..=max_duration_ms);
     }
     schedule
 }
 
-fn random_partition(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    let shapes = [HALVES, ISOLATE_ONE, UNIFORM_SIZE, BRIDGE, MAJORITIES_RING];
+fn random_partition(rng: &mut ChaCha8Rng, cluster: &Cluster, excluded_shapes: &[&str]) -> Fault {
     let default_phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
     loop {
-        let shape = shapes.choose(rng).expect("the list of shapes is not empty");
+        let shape = SHAPES.choose(rng).expect("the list of shapes is not empty");
+        if excluded_shapes.contains(&shape.name) {
+            continue;
+        }
         let Some(step) = (shape.schedule)(rng, cluster, default_phase).into_iter().next() else { continue };
         let mut fault = step.fault;
         if let Fault::Cut { kind, .. } | Fault::CutLinks { kind, .. } | Fault::Isolate { kind, .. } = &mut fault {
@@ -75,7 +89,8 @@ mod tests {
         for seed in 0..200 {
             let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
             let schedule = generate_schedule(&mut labeled_rng(seed, "partition"), &cluster, phase);
-            assert_ne!(schedule, []);
+            assert!(schedule[0].lasts_ms >= MIN_FIRST_DURATION_MS, "{schedule:?}");
+            assert!(matches!(schedule[0].fault, Fault::Cut { .. } | Fault::Isolate { .. }), "{schedule:?}");
             for step in &schedule {
                 let hosts = step.fault.resolve_targets(None);
                 assert!(nodes.iter().all(|node| !step.fault.blocks(&hosts, CLIENTS, node)), "{step:?}");

@@ -11,11 +11,13 @@ use netsplit_runtime::net::message_log::now;
 use netsplit_runtime::node::NodeError;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
-use serde_json::{Value as Json, json};
+use serde::Serialize;
+use serde_json::value::RawValue;
 
 use super::Maelstrom;
 use super::address::PORT;
-use super::message::{Body, Message, body_type, into_object};
+use super::exact_json::ExactBody;
+use super::message::Message;
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 
 /// The host names of the services.
@@ -39,27 +41,74 @@ pub(crate) async fn serve(
     let mut response_rate_limit = RateLimit::new(MAX_BYTES_PER_SECOND);
     loop {
         let (sender, line) = socket.receive().await?;
-        let Ok(request) = Message::parse(&line) else { continue };
+        let Ok(message) = Message::parse(&line) else { continue };
         // Short requests for a large value would otherwise fill the memory with responses.
         if !response_rate_limit.try_consume(now(), 0) {
             let text = format!("requested more than {} MiB from {name} in one second", MAX_BYTES_PER_SECOND >> 20);
             node_errors::record(&sender, "excess", text);
             continue;
         }
-        let mut body = into_object(service.respond(&mut rng, &request));
-        body.insert("in_reply_to".into(), request.msg_id().into());
-        let reply = Message::new(name, &request.src, body);
+        let reply_line = service.reply(&mut rng, &Request::new(&message, &line));
+        let summary = Message::parse(&reply_line).map_or_default(|reply| reply.summary());
         exchange_number = exchange_number.wrapping_add(1);
         let exchange = Exchange { number: exchange_number, is_answer: true };
         let delay = options.sample_send_delay(&mut rng, false);
-        let reply_line = reply.to_line();
         response_rate_limit.try_consume(now(), reply_line.len());
-        socket.send((&sender, PORT), exchange, &reply_line, reply.summary().as_bytes(), delay);
+        socket.send((&sender, PORT), exchange, &reply_line, summary.as_bytes(), delay);
+    }
+}
+
+/// A message to a service.
+struct Request<'m> {
+    message: &'m Message,
+    body: ExactBody,
+}
+
+impl<'m> Request<'m> {
+    fn new(message: &'m Message, line: &[u8]) -> Request<'m> {
+        Request { message, body: ExactBody::parse(line) }
+    }
+}
+
+/// A message from a service.
+#[derive(Serialize)]
+struct Reply<'m> {
+    body: Response,
+    dest: &'m str,
+    src: &'m str,
+}
+
+/// The body of a [`Reply`].
+#[derive(Default, Serialize)]
+struct Response {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<i64>,
+    in_reply_to: Box<RawValue>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ts: Option<u64>,
+    r#type: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<Box<RawValue>>,
+}
+
+impl Response {
+    fn new(response_type: &'static str) -> Response {
+        Response { r#type: response_type, ..Response::default() }
+    }
+
+    fn error(code: i64, text: String) -> Response {
+        Response { code: Some(code), text: Some(text), ..Response::new("error") }
+    }
+
+    fn unsupported(request: &Request<'_>) -> Response {
+        Response::error(10, format!("this service knows no `{}`", request.message.message_type()))
     }
 }
 
 /// A key-value store, indexed by the JSON text of each key.
-type Store = BTreeMap<String, Rc<Json>>;
+type Store = BTreeMap<String, Rc<RawValue>>;
 
 enum Service {
     /// A single store that executes operations one at a time.
@@ -105,10 +154,17 @@ impl Service {
         }
     }
 
-    fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Message) -> Json {
+    /// Executes `request`, and returns the line of the reply.
+    fn reply(&mut self, rng: &mut ChaCha8Rng, request: &Request<'_>) -> Vec<u8> {
+        let body = Response { in_reply_to: request.body.raw("msg_id"), ..self.respond(rng, request) };
+        let reply = Reply { body, dest: &request.message.src, src: &request.message.dest };
+        serde_json::to_vec(&reply).expect("a reply has only string keys")
+    }
+
+    fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Request<'_>) -> Response {
         match self {
             Service::Linearizable(store) => {
-                let (response, pending_write) = execute_request(store, &request.body, true);
+                let (response, pending_write) = execute_request(store, request, true);
                 store.extend(pending_write);
                 response
             }
@@ -118,44 +174,46 @@ impl Service {
                     (rng.random_range(0..LWW_REPLICA_COUNT), rng.random_range(0..LWW_REPLICA_COUNT));
                 let source_replica = replicas[source_index].clone();
                 replicas[target_index].merge(&source_replica);
-                replicas[rng.random_range(0..LWW_REPLICA_COUNT)].respond(&request.body)
+                replicas[rng.random_range(0..LWW_REPLICA_COUNT)].respond(request)
             }
-            Service::TimestampOracle(next_timestamp) if request.message_type() == "ts" => {
+            Service::TimestampOracle(next_timestamp) if request.message.message_type() == "ts" => {
                 *next_timestamp += 1;
-                json!({ "type": "ts_ok", "ts": *next_timestamp - 1 })
+                Response { ts: Some(*next_timestamp - 1), ..Response::new("ts_ok") }
             }
-            Service::TimestampOracle(_) => unsupported_error(&request.body),
+            Service::TimestampOracle(_) => Response::unsupported(request),
         }
     }
 }
 
 impl SequentialStore {
-    fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Message) -> Json {
+    fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Request<'_>) -> Response {
         let oldest_version = self.newest_version + 1 - self.states.len() as u64;
-        let min_version = self.client_versions.get(&request.src).copied().unwrap_or_default().max(oldest_version);
+        let min_version =
+            self.client_versions.get(&request.message.src).copied().unwrap_or_default().max(oldest_version);
         let version = rng.random_range(min_version..=self.newest_version);
         let state = &self.states[usize::try_from(version - oldest_version).expect("the index is less than STATES")];
-        let (response, pending_write) = execute_request(state, &request.body, true);
-        if pending_write.as_ref().is_none_or(|(key, value)| state.get(key) == Some(value)) {
-            self.client_versions.insert(request.src.clone(), version);
+        let (response, pending_write) = execute_request(state, request, true);
+        if pending_write.as_ref().is_none_or(|(key, value)| state.get(key).is_some_and(|old| old.get() == value.get()))
+        {
+            self.client_versions.insert(request.message.src.clone(), version);
             return response;
         }
         let mut new_state = self.states.back().expect("the list of states is never empty").clone();
-        let (response, pending_write) = execute_request(&new_state, &request.body, true);
+        let (response, pending_write) = execute_request(&new_state, request, true);
         new_state.extend(pending_write);
         self.states.push_back(new_state);
         if self.states.len() > MAX_RETAINED_STATES {
             self.states.pop_front();
         }
         self.newest_version += 1;
-        self.client_versions.insert(request.src.clone(), self.newest_version);
+        self.client_versions.insert(request.message.src.clone(), self.newest_version);
         response
     }
 }
 
 impl LwwReplica {
-    fn respond(&mut self, body: &Body) -> Json {
-        let (response, pending_write) = execute_request(&self.values, body, false);
+    fn respond(&mut self, request: &Request<'_>) -> Response {
+        let (response, pending_write) = execute_request(&self.values, request, false);
         if let Some((key, value)) = pending_write {
             self.write_times.insert(key.clone(), self.logical_clock);
             self.values.insert(key, value);
@@ -176,43 +234,60 @@ impl LwwReplica {
 }
 
 /// Executes a request against `store`. Returns the response, and the entry to write if there is one.
-fn execute_request(store: &Store, body: &Body, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
-    let field = |name: &str| body.get(name).cloned().unwrap_or_default();
-    let key = field("key").to_string();
-    let current_value = store.get(&key);
-    let write_result = |response_type: &str, value_field: &str| {
-        (json!({ "type": response_type }), Some((key.clone(), Rc::new(field(value_field)))))
-    };
-    match (body_type(body), current_value) {
-        ("read", Some(stored_value)) => (json!({ "type": "read_ok", "value": **stored_value }), None),
-        ("write", _) => write_result("write_ok", "value"),
-        ("cas", Some(stored_value)) if **stored_value == field("from") => write_result("cas_ok", "to"),
-        ("cas", Some(stored_value)) => {
-            let text = format!("current value {stored_value} is not {}", field("from"));
-            (error_body(22, &text), None)
+fn execute_request(
+    store: &Store,
+    request: &Request<'_>,
+    allows_create: bool,
+) -> (Response, Option<(String, Rc<RawValue>)>) {
+    let body = &request.body;
+    let key = body.text("key");
+    let write = |response_type, field| (Response::new(response_type), Some((key.to_owned(), body.raw(field).into())));
+    let may_create = allows_create && !matches!(body.text("create_if_not_exists"), "null" | "false");
+
+    match (request.message.message_type(), store.get(key)) {
+        ("read", Some(value)) => {
+            (Response { value: Some(RawValue::to_owned(value)), ..Response::new("read_ok") }, None)
         }
-        ("cas", None) if allows_create && field("create_if_not_exists") == json!(true) => write_result("cas_ok", "to"),
-        ("read" | "cas", None) => (error_body(20, "key does not exist"), None),
-        _ => (unsupported_error(body), None),
+        ("write", _) => write("write_ok", "value"),
+        ("cas", Some(value)) if value.get() == body.text("from") => write("cas_ok", "to"),
+        ("cas", Some(value)) => {
+            (Response::error(22, format!("current value {value} is not {}", body.text("from"))), None)
+        }
+        ("cas", None) if may_create => write("cas_ok", "to"),
+        ("read" | "cas", None) => (Response::error(20, "key does not exist".into()), None),
+        _ => (Response::unsupported(request), None),
     }
-}
-
-fn unsupported_error(body: &Body) -> Json {
-    error_body(10, &format!("this service knows no `{}`", body_type(body)))
-}
-
-fn error_body(code: i64, text: &str) -> Json {
-    json!({ "type": "error", "code": code, "text": text })
 }
 
 #[cfg(test)]
 mod tests {
     use netsplit_runtime::node::rng::labeled_rng;
 
+    use serde_json::{Value as Json, json};
+
     use super::*;
 
+    fn reply_to(service: &mut Service, rng: &mut ChaCha8Rng, client: &str, body: &str) -> String {
+        let line = format!(r#"{{"src": "{client}", "dest": "kv", "body": {body}}}"#).into_bytes();
+        let message = Message::parse(&line).unwrap();
+        String::from_utf8(service.reply(rng, &Request::new(&message, &line))).unwrap()
+    }
+
+    #[expect(clippy::needless_pass_by_value, reason = "the callers build each body in place")]
     fn call(service: &mut Service, rng: &mut ChaCha8Rng, client: &str, body: Json) -> Json {
-        service.respond(rng, &Message::new(client, "", into_object(body)))
+        serde_json::from_str::<Json>(&reply_to(service, rng, client, &body.to_string())).unwrap()["body"].take()
+    }
+
+    #[test]
+    fn a_reply_has_the_exact_value_and_any_message_id() {
+        let (mut store, mut rng) = (Service::new("lin-kv"), labeled_rng(1, "test"));
+        let mut reply_to = |body| reply_to(&mut store, &mut rng, "n0", body);
+        reply_to(r#"{"type": "write", "key": 0, "value": 100000000000000000000001}"#);
+        assert!(reply_to(r#"{"type": "cas", "key": 0, "from": 100000000000000000000002}"#).contains(r#""code":22"#));
+        assert_eq!(
+            reply_to(r#"{"type": "read", "key": 0, "msg_id": "a7"}"#),
+            r#"{"body":{"in_reply_to":"a7","type":"read_ok","value":100000000000000000000001},"dest":"n0","src":"kv"}"#
+        );
     }
 
     #[test]

@@ -2,10 +2,9 @@
 //! become lines on its standard input.
 //!
 //! Every process first receives `init`, followed by `topology` in the `broadcast` workload. This also applies to a
-//! process that restarts after a crash.
+//! process that restarts after a crash. The clients send it no request until it has responded.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +13,7 @@ use futures::future::LocalBoxFuture;
 use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::{DatagramSocket, Exchange};
+use netsplit_runtime::net::readiness::ReadyGuard;
 use netsplit_runtime::node::NodeError;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand_chacha::ChaCha8Rng;
@@ -30,7 +30,7 @@ use crate::recording::log::with_host;
 use crate::stdio_protocol::{StdinWriter, StdioProtocol, StdioSession};
 
 /// The time that a node has to complete initialization.
-const INIT_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The latency of a message that a node sends to itself.
 const LOOPBACK_LATENCY: Duration = Duration::from_millis(5);
@@ -80,6 +80,7 @@ struct Process {
     node_name: Arc<str>,
     /// Writes bytes to the standard input of the process.
     write_stdin: StdinWriter,
+    net: Net,
     socket: DatagramSocket,
     state: RefCell<SessionState>,
 }
@@ -87,8 +88,8 @@ struct Process {
 struct SessionState {
     pending_ack: PendingAck,
     stdout_buffer: LineBuffer,
-    /// The most recent request from each client.
-    last_requests: BTreeMap<String, Message>,
+    /// Set once the process has completed initialization.
+    readiness: Option<ReadyGuard>,
     /// The number of messages delivered to the process.
     delivered_count: u64,
     /// The number of messages that the process sent to other nodes and services. It wraps on overflow.
@@ -124,7 +125,7 @@ impl Session {
         let state = SessionState {
             pending_ack: PendingAck::Init,
             stdout_buffer: LineBuffer::new(MAX_LINE_BYTES),
-            last_requests: BTreeMap::new(),
+            readiness: None,
             delivered_count: 0,
             sent_count: 0,
             rng: labeled_rng(protocol.seed, &format!("latency of {name}")),
@@ -134,6 +135,7 @@ impl Session {
             protocol,
             node_name: name,
             write_stdin: input,
+            net: net.clone(),
             socket,
             state: RefCell::new(state),
         }));
@@ -187,9 +189,6 @@ impl Session {
         if self.0.protocol.options.log_net_recv {
             self.log("receives", line);
         }
-        if message.src.starts_with('c') {
-            self.0.state.borrow_mut().last_requests.insert(message.src.clone(), message.clone());
-        }
         self.write_to_stdin(&message, line);
     }
 
@@ -221,7 +220,6 @@ impl Session {
         }
         let is_to_client = port != PORT;
         let exchange = if is_to_client {
-            self.validate_response(message);
             address::exchange_id(&message.dest, message.in_reply_to().unwrap_or_default(), true)
         } else {
             let state = &mut *self.0.state.borrow_mut();
@@ -245,19 +243,32 @@ impl Session {
             PendingAck::Topology => ("topology_ok", 2),
             PendingAck::Nothing => return,
         };
-        if (message.message_type(), message.in_reply_to()) != (expected_type, Some(expected_id)) {
+        // Like every client, this one ignores other messages, such as a second `init_ok`.
+        if message.in_reply_to() != Some(expected_id) {
+            return;
+        }
+        if message.message_type() != expected_type {
             let text = format!(
                 "sent the response {}, but netsplit expected `{expected_type}` with `in_reply_to` {expected_id}",
                 quote_body(&message.body)
             );
             return node_errors::record(name, "unfit-answer", text);
         }
+        if pending_ack == PendingAck::Topology {
+            let request = into_object(json!({ "type": "topology" }));
+            if let Some(invalid) = validation::validate(protocol.options.workload, &request, &message.body) {
+                node_errors::record(name, "unfit-answer", invalid.description);
+            }
+        }
         if pending_ack == PendingAck::Init && protocol.options.workload == WorkloadKind::Broadcast {
             self.0.state.borrow_mut().pending_ack = PendingAck::Topology;
             let topology = protocol.options.topology.neighbors(&self.node_names());
             return self.send_init_message(json!({ "type": "topology", "topology": topology, "msg_id": 2 }));
         }
-        self.0.state.borrow_mut().pending_ack = PendingAck::Nothing;
+
+        let mut state = self.0.state.borrow_mut();
+        state.pending_ack = PendingAck::Nothing;
+        state.readiness = Some(self.0.net.announce_ready());
     }
 
     fn send_to_self(&self, line: Vec<u8>) {
@@ -266,29 +277,5 @@ impl Session {
             sleep(LOOPBACK_LATENCY).await;
             session.handle_incoming(&line);
         });
-    }
-
-    /// Validates a response to a client against that client's request, and records any protocol error.
-    fn validate_response(&self, message: &Message) {
-        let name = &*self.0.node_name;
-        let Some(in_reply_to) = message.in_reply_to() else {
-            let text = format!(
-                "sent {} to a client without `in_reply_to`; set `in_reply_to` to the `msg_id` of the request",
-                quote_body(&message.body)
-            );
-            return node_errors::record(name, "no-in-reply-to", text);
-        };
-        let state = self.0.state.borrow();
-        // Ignore a late response to an earlier request, because the client is no longer waiting for it.
-        let Some(request) =
-            state.last_requests.get(&message.dest).filter(|request| request.msg_id() == Some(in_reply_to))
-        else {
-            return;
-        };
-        if let Some(invalid_response) =
-            validation::validate(self.0.protocol.options.workload, &request.body, &message.body)
-        {
-            node_errors::record(name, "unfit-answer", invalid_response.explanation());
-        }
     }
 }

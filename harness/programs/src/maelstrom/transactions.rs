@@ -1,6 +1,8 @@
 //! Generates transactions over a small set of active keys. As in Elle's generators, each key is replaced after a fixed
 //! number of writes.
 
+use std::collections::BTreeSet;
+
 use netsplit_workloads::op::generate_scripts;
 use netsplit_workloads::{Op, Script, WorkloadShape};
 use rand::RngExt;
@@ -79,6 +81,14 @@ pub(super) fn generate_txn_scripts(
         });
         Op::new("txn", micro_ops.collect::<Vec<Json>>())
     })
+}
+
+/// Returns reads of the oldest and the newest key that the scripts write.
+pub(super) fn final_reads(scripts: &[Script]) -> Vec<Op> {
+    let steps = scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args);
+    let keys: BTreeSet<u64> = steps.filter(|step| step[0] != "r").filter_map(|step| step[1].as_u64()).collect();
+    let outer_keys: BTreeSet<&u64> = keys.first().into_iter().chain(keys.last()).collect();
+    outer_keys.into_iter().map(|key| Op::new("txn", [json!(["r", key, null])])).collect()
 }
 
 /// Returns whether a transaction is read-only.

@@ -26,6 +26,14 @@ fn read_op() -> Op {
     Op::new("read", [] as [i64; 0])
 }
 
+fn echo_op(number: i64) -> Op {
+    Op::new("echo", [format!("Please echo {number}")])
+}
+
+fn generate_op() -> Op {
+    Op::new("generate", [] as [i64; 0])
+}
+
 /// Returns the default options for the workload kind with index `KIND`.
 fn default_options<const KIND: usize>() -> Maelstrom {
     Maelstrom::new(WorkloadKind::value_variants()[KIND])
@@ -37,7 +45,7 @@ const fn basic_workload<const KIND: usize>(name: &'static str, about: &'static s
         name,
         about,
         generate: |rng, shape| generate_client_scripts(&default_options::<KIND>(), rng, shape),
-        client: |net, timeout| new_client(&default_options::<KIND>(), &net, timeout),
+        client: |net, timeout| new_client(&default_options::<KIND>(), &net, timeout, &[]),
         checkers: |guarantee| build_checkers(&default_options::<KIND>(), guarantee, &ErrorKinds::new()),
         pure: |op| op.f == "read",
         ..PLACEHOLDER_WORKLOAD
@@ -49,11 +57,15 @@ const fn convergent_workload<const KIND: usize>(name: &'static str, about: &'sta
     Workload { finale: |_| vec![read_op()], ..basic_workload::<KIND>(name, about) }
 }
 
-const ECHO: Workload =
-    basic_workload::<{ Echo as usize }>("echo", "each response must repeat the value in the request");
+const ECHO: Workload = Workload {
+    finale: |_| vec![echo_op(VALUE_BASE)],
+    ..basic_workload::<{ Echo as usize }>("echo", "each response must repeat the value in the request")
+};
 
-const UNIQUE_IDS: Workload =
-    basic_workload::<{ UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes");
+const UNIQUE_IDS: Workload = Workload {
+    finale: |_| vec![generate_op()],
+    ..basic_workload::<{ UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes")
+};
 
 const BROADCAST: Workload = convergent_workload::<{ Broadcast as usize }>(
     "broadcast",
@@ -81,10 +93,11 @@ const LIN_KV: Workload = Workload {
     needs: &[],
     // A single read is enough to show that a node has recovered.
     finale: |scripts| keys(scripts).last().map(|key| Op::on(key, "read", &[])).into_iter().collect(),
-    ..registers_with_cas(|net, timeout| new_client(&Maelstrom::new(LinKv), &net, timeout))
+    ..registers_with_cas(|net, timeout| new_client(&Maelstrom::new(LinKv), &net, timeout, &[]))
 };
 
 const LIST_APPEND: Workload = Workload {
+    finale: transactions::final_reads,
     pure: transactions::is_read_only,
     ..basic_workload::<{ TxnListAppend as usize }>(
         "txn-list-append",
@@ -93,6 +106,7 @@ const LIST_APPEND: Workload = Workload {
 };
 
 const RW_REGISTER: Workload = Workload {
+    finale: transactions::final_reads,
     pure: transactions::is_read_only,
     ..basic_workload::<{ TxnRwRegister as usize }>(
         "txn-rw-register",
@@ -133,8 +147,8 @@ pub(crate) fn generate_client_scripts(options: &Maelstrom, rng: &mut ChaCha8Rng,
         last_value
     };
     let mut scripts = match options.workload {
-        Echo => generate_scripts(rng, shape, |_| Op::new("echo", [format!("Please echo {}", next_value())])),
-        UniqueIds => generate_scripts(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
+        Echo => generate_scripts(rng, shape, |_| echo_op(next_value())),
+        UniqueIds => generate_scripts(rng, shape, |_| generate_op()),
         Broadcast => mix_with_reads(rng, shape, |_| Op::new("broadcast", [next_value()])),
         GSet => mix_with_reads(rng, shape, |_| Op::new("add", [next_value()])),
         GCounter => mix_with_reads(rng, shape, |rng| Op::new("add", [1, 2, 3, 4].choose(rng).copied())),

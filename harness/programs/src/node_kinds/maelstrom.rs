@@ -53,8 +53,7 @@ impl NodeKind for MaelstromNodes<'_> {
             has_tcp_backoff: false,
             diagnoses_config: false,
             checks_exits: false,
-            // The nodes are not required to communicate with each other, so a partition may have no effect.
-            requires_effective_fault: false,
+            may_have_independent_nodes: true,
             ..ClusterView(self.cluster).settings()
         }
     }
@@ -92,7 +91,7 @@ impl NodeKind for MaelstromNodes<'_> {
     }
 
     fn create_client(&self, _workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
-        client::new_client(self.options, &net, run.request_timeout)
+        client::new_client(self.options, &net, run.request_timeout, run.nodes)
     }
 
     fn checkers(

@@ -69,7 +69,7 @@ impl NodeKind for ClusterView<'_> {
             has_unstructured_logs: true,
             has_known_design: false,
             has_services: !self.application.without_fault_settings().is_empty(),
-            requires_effective_fault: true,
+            may_have_independent_nodes: false,
         }
     }
 

@@ -70,6 +70,7 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("no-in-reply-to", PROTOCOL_ERROR_TITLE, "sent a response without in_reply_to"),
     ("no-init-ok", PROTOCOL_ERROR_TITLE, "did not respond to init"),
     ("no-topology-ok", PROTOCOL_ERROR_TITLE, "did not respond to topology"),
+    ("not-echoed", "Failed request", "failed an echo request that no fault affected"),
     ("text-on-stdout", PROTOCOL_ERROR_TITLE, "wrote text to standard output"),
     ("unfit-answer", PROTOCOL_ERROR_TITLE, "sent a response that does not match its request"),
     ("unknown-dest", PROTOCOL_ERROR_TITLE, "sent a message to an unknown node"),

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::causes::{Blockages, LostSegment};
 use crate::net::packets::{LinkStates, Passage};
+use crate::net::readiness::ReadyHosts;
 use crate::net::tcp::Kernel;
 use crate::net::traffic::TrafficTracker;
 use crate::node::rng::labeled_rng;
@@ -130,6 +131,7 @@ pub struct LinkConditions {
     links: Arc<Mutex<Links>>,
     traffic: TrafficTracker,
     link_states: LinkStates,
+    pub(super) ready_hosts: ReadyHosts,
     blockages: Arc<Mutex<Blockages>>,
     lost_segments: Arc<Mutex<Vec<LostSegment>>>,
     /// The kernel of each host, or `None` if the hosts use turmoil's own TCP.

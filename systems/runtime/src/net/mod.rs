@@ -13,6 +13,7 @@
 //! | `debug_log` | Writes the steps of hosts to the debug log |
 //! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
 //! | [`datagram`] | Connectionless messages |
+//! | [`readiness`] | Tells the senders of datagrams whether a host is ready |
 //! | [`packets`] | Packets from real programs, which manage their own connections |
 //! | [`rpc`] | Sequential requests on a dedicated port, for nodes and clients |
 //! | [`http`], [`http_client`], [`json`] | An HTTP server and client, a shareable client, and JSON helpers |
@@ -42,6 +43,8 @@ pub mod message_text;
 #[doc(hidden)]
 pub mod packets;
 pub mod peers;
+#[doc(hidden)]
+pub mod readiness;
 pub mod rpc;
 mod socket;
 #[doc(hidden)]

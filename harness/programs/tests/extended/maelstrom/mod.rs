@@ -3,6 +3,7 @@
 mod beginners;
 mod equal;
 mod errors;
+mod quirks;
 mod tutorial;
 
 use std::process::Command;
