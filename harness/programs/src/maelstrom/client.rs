@@ -83,7 +83,7 @@ fn set_elements(list: Json) -> Value {
 }
 
 /// Replaces each read of 0 with a read of an empty register. No client writes 0, and Maelstrom accepts it for a missing
-/// key, which is what a Go map returns.
+/// key. A Go map returns 0 in that case.
 fn without_zero_reads(mut txn: Json) -> Json {
     for step in txn.as_array_mut().into_iter().flatten().filter(|step| step[2] == 0) {
         step[2] = Json::Null;

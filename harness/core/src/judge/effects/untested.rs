@@ -30,7 +30,7 @@ fn nodes_communicated(run: &CommonSources<'_>) -> bool {
 }
 
 /// Returns the reason if faults restarted nodes that serve clients, but none of those nodes responded afterward. The
-/// responses of other nodes do not show what a restarted node has forgotten.
+/// responses of other nodes do not show the state that a restarted node has lost.
 pub(in crate::judge) fn find_untested_restarts(run: &CommonSources<'_>) -> Option<&'static str> {
     // A shrunk run keeps only the requests that showed its bug, which may all go to other nodes.
     if run.main_phase.operations.len() < MIN_REQUESTS {
