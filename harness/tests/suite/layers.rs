@@ -188,7 +188,7 @@ fn each_stage_of_a_campaign_uses_only_earlier_stages() {
 
 #[test]
 fn each_module_of_the_core_uses_only_earlier_modules() {
-    let helpers = ["commits", "fuzz", "notice", "output_dir", "real_duration", "text"];
+    let helpers = ["commits", "fuzz", "notice", "optional_step", "output_dir", "real_duration", "text"];
     let data = ["model", "system_name", "recording", "deployment"];
     let systems = ["builtin", "hooks", "variant", "design", "registry", "settings"];
     let stages = ["plan", "selection", "rerun_command", "simulate", "judge", "pause", "trial", "capsule", "run_files"];
