@@ -8,7 +8,9 @@ use crate::notice;
 pub fn attempt<T>(step: &str, work: impl FnOnce() -> T) -> Option<T> {
     let result = catch_unwind(AssertUnwindSafe(work));
     if result.is_err() {
-        notice::emit(&format!("{step} failed, but the verdict stands; this is a bug in netsplit, so please report it"));
+        notice::emit(&format!(
+            "{step} failed, but the verdict is not affected; this is a bug in netsplit, so please report it"
+        ));
     }
     result.ok()
 }

@@ -56,7 +56,7 @@ pub(super) struct Choice {
     pub(super) availability: Option<Availability>,
     /// The lines that tell the user what was chosen, and how to choose otherwise.
     pub(super) notes: Vec<String>,
-    /// The reason why no verdict on `models` would answer what the log asks.
+    /// The reason why no verdict on `models` would cover the levels that the log requests.
     pub(super) refusal: Option<String>,
 }
 

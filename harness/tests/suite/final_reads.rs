@@ -1,4 +1,4 @@
-//! Tests that a pass does not rest on final reads that disagree, or on a fault that ended earlier than the user asked.
+//! Tests that a pass does not rest on final reads that disagree, or on a fault that ended earlier than scheduled.
 
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
@@ -20,10 +20,11 @@ fn isolate_until_the_end(system: &str, workload: &str, seed: u64) -> Trial {
         time_limit: std::time::Duration::from_secs(3),
         ..Config::default()
     };
-    let mut case = Case::generate(seed, &config, &Registry::builtin()).unwrap();
+    let mut case = Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid");
     let fault = format!("[[fault]]\nisolate = 'n1'\nkind = 'drop'\nat = '{}ms'\nfor = '2s'", case.length_ms - 2000);
-    case.plan.schedule = schedule::read(&fault, &case.cluster(), case.main_phase().end).unwrap().schedule;
-    Trial::run(case).unwrap()
+    case.plan.schedule =
+        schedule::read(&fault, &case.cluster(), case.main_phase().end).expect("the fault is valid").schedule;
+    Trial::run(case).expect("the run needs no program")
 }
 
 #[test]

@@ -42,7 +42,7 @@ pub(crate) fn run_to_completion(command: &mut Command) -> CommandOutput {
         panic!("{command:?} ended by {}\nstdout: {stdout}\nstderr: {stderr}", output.status)
     };
     // Such a bug does not change the exit code.
-    assert!(!stderr.contains("but the verdict stands"), "{command:?} has a bug:\n{stderr}");
+    assert!(!stderr.contains("but the verdict is not affected"), "{command:?} has a bug:\n{stderr}");
     CommandOutput { code, stdout, stderr }
 }
 

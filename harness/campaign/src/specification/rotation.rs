@@ -11,7 +11,7 @@ use rand::RngExt;
 use super::spec::Spec;
 use crate::plan::default_mix;
 
-/// The limit on a rotation. It is far above the usual number of scenarios, and far below the 100,000 seeds of a night.
+/// The limit on a rotation. It is far above the typical number of scenarios, and far below the 100,000 seeds of a night.
 const MAX_ROTATION: u64 = 10_000;
 
 /// Returns the value of [`Spec::rotation`]. Seed 0 has no rotation, because the best scenarios are listed first.

@@ -1,6 +1,6 @@
 //! Keeps the differences between the simulation and a real deployment from deciding a verdict.
 //!
-//! | Difference | What it makes inconclusive |
+//! | Difference | The verdict that becomes inconclusive |
 //! |---|---|
 //! | A message or a file did not reach another node. | Every verdict |
 //! | A power loss kept unsynced data. | A pass |

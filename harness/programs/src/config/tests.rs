@@ -163,6 +163,14 @@ fn both_spellings_of_a_key_give_the_same_config_and_the_same_json() {
 }
 
 #[test]
+fn replicas_that_may_lag_get_time_to_converge() {
+    for (keys, seconds) in [("", 1), ("promises = 'eventual'", 30), ("promises = 'eventual'\nsettle_time = '2s'", 2)] {
+        let config = parse_cluster(&format!("command = 'a'\n{keys}\n[set]\nadd.put = '/{{value}}'\nread.get = '/'"));
+        assert_eq!(config.quiet.as_secs(), seconds, "{keys}");
+    }
+}
+
+#[test]
 fn tolerates_key_accepts_fault_family_aliases() {
     let [config_with_aliases, config_with_names] =
         ["['kill', 'clock-skew']", "['crash', 'skew']"].map(|list| format!("tolerates = {list}{STORE_CONFIG}"));

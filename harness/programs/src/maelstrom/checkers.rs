@@ -1,12 +1,15 @@
 //! Selects the checkers for each Maelstrom workload, and adapts netsplit's checkers to Maelstrom's operation names.
 
+use std::collections::BTreeMap;
+
+use netsplit_checker::data::transaction_steps;
 use netsplit_checker::judge::judge;
 use netsplit_checker::linearizable::Options;
 use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::objects::unique::Unique;
-use netsplit_checker::{Actor, Cause, Checker, Event, History, Value, Verdict};
+use netsplit_checker::{Actor, Cause, Checker, Event, History, Kind, Value, Verdict};
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
@@ -59,8 +62,8 @@ impl Checker for BroadcastChecker {
     }
 }
 
-/// Checks Kafka-style logs. A final poll starts from the beginning of the logs, so it is treated as a new consumer that
-/// is independent of the client's earlier polls.
+/// Checks Kafka-style logs. A final poll starts from the beginning of the logs, so each is treated as a new consumer
+/// that is independent of the client's earlier polls.
 struct KafkaChecker;
 
 impl Checker for KafkaChecker {
@@ -69,19 +72,25 @@ impl Checker for KafkaChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
+        let mut final_consumers = BTreeMap::new();
         let events = history.events().map(|event| {
             let process = match event.process {
-                Actor::Process(process) if !event.key.is_nil() => Actor::Process(process + FINAL_CONSUMER_OFFSET),
+                Actor::Process(process) if !event.key.is_nil() => {
+                    Actor::Process(*final_consumers.entry(process).or_insert(FIRST_FINAL_CONSUMER + event.index))
+                }
                 actor => actor,
             };
+            if let (Actor::Process(process), false) = (event.process, event.kind == Kind::Invoke) {
+                final_consumers.remove(&process);
+            }
             Event { process, key: &Value::Nil, ..event }
         });
         Kafka { rebalanced: false }.check(&events.collect())
     }
 }
 
-/// The offset that is added to the process ID of a final poll. It exceeds the number of processes in any run.
-const FINAL_CONSUMER_OFFSET: u64 = 1 << 40;
+/// The lowest process ID of a final poll. It exceeds the number of processes in any run.
+const FIRST_FINAL_CONSUMER: u64 = 1 << 40;
 
 /// Checks transactions against an isolation level.
 struct IsolationChecker {
@@ -96,8 +105,18 @@ impl Checker for IsolationChecker {
 
     fn check(&self, history: &History) -> Verdict {
         match judge(&format!("{}/{}", self.name, self.level), None, history, Options::default()) {
+            // A store that forgets every write keeps the weakest levels.
+            Ok(result) if result.verdict == Verdict::VALID && !has_read_of_write(history) => {
+                Verdict::vacuous("no read returned a written value")
+            }
             Ok(result) => result.verdict,
             Err(error) => Verdict::Unknown(Cause::Undecided(error.to_string())),
         }
     }
+}
+
+fn has_read_of_write(history: &History) -> bool {
+    let responses = history.client_events().filter(|event| event.kind == Kind::Ok);
+    let mut reads = responses.flat_map(|event| transaction_steps(event.value, "r"));
+    reads.any(|(_, value)| value.as_list().map_or(!value.is_nil(), |elements| !elements.is_empty()))
 }

@@ -21,6 +21,11 @@ def add(item):
     elif mode == "flood" and not os.path.exists("/node/crashed"):
         open("/node/crashed", "w").close()
         raise ValueError("a bug")
+    elif mode.startswith("files"):
+        open(f"{path}.{item}", "w").close()
+        if mode == "files-synced":
+            os.fsync(os.open("/data", os.O_RDONLY))
+        return
     with open(path, "a") as file:
         print(item, file=file, flush=True)
         if mode != "unsynced":
@@ -42,6 +47,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.reply(200)
 
     def do_GET(self):
+        if mode.startswith("files"):
+            return self.reply(200, "\n".join(name.partition(".")[2] for name in os.listdir("/data") if "." in name).encode())
         self.reply(200, open(path, "rb").read() if mode != "burst" or len(received) == 900 else b"")
 
     def log_message(self, *_):

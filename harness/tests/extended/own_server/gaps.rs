@@ -26,6 +26,12 @@ fn a_power_loss_discards_the_unsynced_writes_to_a_shared_volume() {
 }
 
 #[test]
+fn a_power_loss_removes_the_unsynced_new_files_of_a_shared_volume() {
+    project("files", "worker").with_fault(POWER_LOSS).run(1);
+    project("files-synced", "worker").with_fault(POWER_LOSS).run(0);
+}
+
+#[test]
 fn copies_of_a_volume_make_a_run_inconclusive_only_if_a_node_misses_a_write() {
     project("bind", "bind-reader").run(2).assert_output_contains("`/app/items`");
     project("bind", "worker").run(0);

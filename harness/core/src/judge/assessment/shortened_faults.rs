@@ -1,4 +1,4 @@
-//! The faults of a schedule that ended earlier than it says, because every fault ends with the main phase.
+//! The faults of a schedule that ended earlier than planned, because every fault ends with the main phase.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::plan::{MANUAL_NEMESIS, Plan};
 
-/// What ended early in one or more runs.
+/// The faults that ended early in one or more runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

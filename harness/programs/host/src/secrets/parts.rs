@@ -6,7 +6,7 @@ use std::path::Path;
 use netsplit_core::config::external::{MIN_DISTINCTIVE_CHARS, names_password, names_secret};
 use serde_json::Value as Json;
 
-/// A shorter password cannot be told from other text.
+/// A shorter password cannot be distinguished from other text.
 const MIN_PASSWORD_CHARS: usize = 3;
 
 /// The length from which a value with digits and both cases of letters is a password, whatever its name is.
@@ -111,7 +111,9 @@ fn passwords_in_urls(text: &str) -> impl Iterator<Item = String> {
 /// Returns each long part of the path and the query of a URL without its scheme.
 fn tokens_of_url(url: &str) -> impl Iterator<Item = String> {
     let location = url.rsplit_once('@').map_or(url, |(_, location)| location);
-    let is_token = |part: &&str| part.len() >= MIN_DISTINCTIVE_CHARS && part.contains(|c: char| c.is_ascii_digit());
+    let is_token = |part: &&str| {
+        part.len() >= MIN_DISTINCTIVE_CHARS && part.contains(|c: char| c.is_ascii_digit() || c.is_ascii_uppercase())
+    };
     location.split(['/', '?', '&', '=']).skip(1).filter(is_token).map(percent_decode)
 }
 

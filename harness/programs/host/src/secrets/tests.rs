@@ -20,6 +20,7 @@ fn secrets_are_masked_and_ordinary_settings_are_not() {
         ("DB_PW", "pw1", r"pw1 \npw1 apw1 pw12", r"*** \n*** apw1 pw12"),
         ("DSN", "k3y-of-mine", "k3y-of-mine", "****DSN****"),
         ("URL", "redis://:p%40ss@db:6379/0", "AUTH p@ss to redis://:p%40ss@db", "AUTH **** to redis://:*URL**@db"),
+        ("HOOK", "https://example.com/hooks/aXbYcZdW", "POST /hooks/aXbYcZdW", "POST /hooks/**HOOK**"),
         ("HOOK", "https://example.com/hooks/a1b2c3d4", "POST /hooks/a1b2c3d4", "POST /hooks/**HOOK**"),
         ("DB", "Host=db;Password=abcd;", "password abcd", "password *DB*"),
         ("the secret key", "first line 1\nsecond line 2\n", "> second line 2", "> *************"),

@@ -57,6 +57,8 @@ def handle(request: Body) -> Body | None:
             return access_register(request)
         case "read":
             return {} if quirk == "omit-empty" and not elements else {"messages": elements or None}
+        case "txn" if quirk == "forgetful":
+            return {"txn": [[f, key, value or 0] for f, key, value in request["txn"]]}
         case "txn":
             for step in request["txn"]:
                 if step[0] == "w":

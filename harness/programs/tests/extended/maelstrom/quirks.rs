@@ -50,6 +50,23 @@ fn with_crash(case: &Case, after_ms: u64, lasts_ms: u64) -> Plan {
 }
 
 #[test]
+fn a_client_may_poll_the_same_logs_twice_at_the_end() {
+    let case = generate(Kafka, "none", 1, "none");
+    let finale = [&case.finale[..], &case.finale[..]].concat();
+    let plan = Plan { finale, scripts: case.scripts[..1].to_vec(), ..case.plan.clone() };
+    assert_eq!(outcome(case.with_plan(plan).unwrap()), "valid");
+}
+
+#[test]
+fn a_store_that_forgets_every_write_does_not_pass_a_weak_level() {
+    let mut case = generate(TxnRwRegister, "forgetful", 1, "none");
+    let options = case.plan.cluster.as_mut().and_then(|cluster| cluster.maelstrom.as_mut()).unwrap();
+    options.consistency_models = vec!["read-committed".into()];
+    let case = case.with_plan(case.plan.clone()).unwrap();
+    assert_eq!(outcome(case), "inconclusive: rw-register: no read returned a written value");
+}
+
+#[test]
 fn a_node_gets_the_same_verdict_as_in_maelstrom() {
     for (workload, quirk, expected) in [
         (Broadcast, "none", "valid"),

@@ -34,6 +34,8 @@ pub(super) struct DurableContent {
     is_truncated: bool,
     /// The time of the oldest unsynced change.
     dirty_since: Option<Duration>,
+    /// The time at which a file in a shared volume was created, unless its directory entry is durable.
+    pub(super) created_at: Option<Duration>,
     /// The offset up to which disk space has been allocated.
     pub(super) allocated_length: u64,
     /// The file's contents at the last sync, if programs can modify it through a memory mapping.
@@ -138,6 +140,11 @@ impl DurableContent {
         }
     }
 
+    /// Returns whether the file is so new that a power loss at `now` can remove it.
+    pub(super) fn is_new(&self, now: Duration) -> bool {
+        self.created_at.is_some_and(|time| now.saturating_sub(time) <= WRITEBACK_DELAY)
+    }
+
     fn is_written_back(&self, now: Duration) -> bool {
         self.dirty_since.is_some_and(|since| now.saturating_sub(since) > WRITEBACK_DELAY)
     }
@@ -163,6 +170,7 @@ impl DurableContent {
     /// Marks all changes made through system calls as durable, except for pages that a failed sync dropped.
     pub(super) fn mark_writes_synced(&mut self) {
         self.durable_length = u64::MAX;
+        self.created_at = None;
         self.old_pages.clear();
         self.is_truncated = false;
         self.dirty_since = None;
@@ -184,6 +192,7 @@ impl DurableContent {
 
     /// Marks `byte_range` as durable. Unsynced appended data before that range becomes a hole on disk.
     pub(super) fn mark_range_synced(&mut self, file: &File, byte_range: &Range<u64>) -> io::Result<()> {
+        self.created_at = None;
         self.commit_truncation(file.metadata()?.len());
         let pages = page_range(byte_range);
         if self.durable_length < byte_range.end {

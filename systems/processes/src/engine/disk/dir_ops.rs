@@ -150,6 +150,12 @@ impl Engine {
         let Some(pending_op) = self.node(call).disk.pending_dir_op.take() else { return };
         if result >= 0 {
             self.forget_reused_inode(call, &pending_op);
+            // Removing a file that has replaced another would lose both.
+            if let PendingDirOp::Rename { to: EntryLocation { is_shared: true, path, .. }, .. } = &pending_op
+                && let Ok(metadata) = path.symlink_metadata()
+            {
+                self.commit_shared_creations(|inode| inode == metadata.ino());
+            }
         }
         let node = self.node(call);
         if result < 0 {
@@ -169,7 +175,9 @@ impl Engine {
                     if location.is_shared {
                         node.disk.inodes.record_created_in_volume(&metadata, wall_time);
                     }
-                    node.disk.files.insert(metadata.ino(), DurableContent::with_durable_length(0));
+                    let mut content = DurableContent::with_durable_length(0);
+                    content.created_at = (location.is_shared && metadata.is_file()).then_some(now);
+                    node.disk.files.insert(metadata.ino(), content);
                 } else {
                     node.disk.inodes.record_status_change(metadata.ino(), wall_time);
                 }

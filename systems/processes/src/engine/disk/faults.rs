@@ -36,7 +36,11 @@ impl Engine {
             .map_err(Error::system("rolling back unsynced directory changes"))?;
         let mut files = std::mem::take(&mut node.disk.files);
         for (path, metadata) in [node.list_files()?, node.list_shared_files()?].concat() {
-            if let Some(content) = files.remove(&metadata.ino()) {
+            let Some(content) = files.remove(&metadata.ino()) else { continue };
+            if content.is_new(now) && torn_permille == 0 && metadata.nlink() == 1 {
+                fs::remove_file(&path).map_err(Error::system("removing an unsynced file"))?;
+                lost_bytes += metadata.len();
+            } else {
                 lost_bytes += with_write_access(&path, &metadata, || {
                     content.roll_back(&path, metadata.len(), torn_permille, now)
                 })

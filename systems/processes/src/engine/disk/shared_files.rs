@@ -2,7 +2,7 @@
 //!
 //! The state of such a file belongs to one disk at a time: that of the node that last wrote or synced the file. A power
 //! loss of that node rolls the file back, unless a running node has the file open and so holds its data in memory.
-//! The directory entries of a shared volume are always durable.
+//! It removes the file if neither the file nor a directory was synced since its creation. Renames and removals are durable.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
@@ -30,6 +30,14 @@ impl Engine {
         }
         if let Some(content) = self.nodes.iter_mut().find_map(|owner| owner.disk.files.remove(&inode)) {
             self.nodes[node.0].disk.files.insert(inode, content);
+        }
+    }
+
+    /// Makes the directory entries of the new shared files durable whose inodes are selected.
+    pub(super) fn commit_shared_creations(&mut self, is_selected: impl Fn(u64) -> bool) {
+        let files = self.nodes.iter_mut().flat_map(|node| &mut node.disk.files);
+        for (_, content) in files.filter(|(inode, _)| is_selected(**inode)) {
+            content.created_at = None;
         }
     }
 

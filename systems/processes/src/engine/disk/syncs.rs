@@ -86,8 +86,12 @@ impl Engine {
             return Ok(());
         }
         if file_type == libc::S_IFDIR {
-            let volume = std::fs::read_link(path).ok().and_then(|real_path| node.volume_index(&real_path));
+            let Ok(real_path) = std::fs::read_link(path) else { return Ok(()) };
+            let volume = node.volume_index(&real_path);
             node.disk.journal.commit(|change| Some(change.volume) == volume);
+            if node.is_in_shared_volume(&real_path) {
+                self.commit_shared_creations(|_| true);
+            }
             return Ok(());
         }
         if let Some(content) = node.disk.files.get_mut(&file_stat.st_ino) {

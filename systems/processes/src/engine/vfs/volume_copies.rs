@@ -123,7 +123,7 @@ impl Node {
     }
 }
 
-/// Returns `None` if the call does not depend on what other nodes have written, as when it appends to a log.
+/// Returns `None` if the call does not depend on the writes of other nodes, as when it appends to a log.
 fn classify_use(call: &Call, access: Access) -> Option<Use> {
     if !matches!(call.number, S::open | S::openat | S::openat2) {
         return (access == Access::Read).then_some(Use::Lookup);
@@ -132,8 +132,7 @@ fn classify_use(call: &Call, access: Access) -> Option<Use> {
     (flags & (libc::O_WRONLY | libc::O_APPEND | libc::O_TRUNC) == 0).then_some(Use::Open)
 }
 
-/// Returns whether a path is in a directory such as `__pycache__`, whose files every node can generate itself.
+/// Returns whether a path is in the cache of an interpreter or a build tool, whose files every node can generate itself.
 fn is_cached_code(path: &Path) -> bool {
-    let directories = path.parent().unwrap_or(path);
-    directories.to_string_lossy().contains("cache")
+    path.parent().is_some_and(|directories| directories.iter().any(|name| name == "__pycache__" || name == ".cache"))
 }

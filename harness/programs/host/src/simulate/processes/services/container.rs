@@ -113,7 +113,7 @@ impl ProgramsState {
         Ok(())
     }
 
-    /// Tells the engine which directories of a node stand in for a volume that it cannot share.
+    /// Tells the engine which directories of a node replace a volume that it cannot share.
     pub(crate) fn add_volume_copies(&mut self, node_index: usize) {
         let Some(service) = self.services.nodes.get(&node_index) else { return };
         for (path, volume) in &service.definition.volume_copies {
