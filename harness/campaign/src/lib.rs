@@ -54,7 +54,7 @@ use netsplit_core::{
 };
 pub use netsplit_core::{commits, regressions};
 #[cfg(test)]
-use netsplit_host as _;
+use netsplit_programs as _;
 use netsplit_report as report;
 #[cfg(test)]
 use netsplit_systems as _;

@@ -35,7 +35,7 @@
 //!
 //! | Interface | Registered by | If that crate is not linked |
 //! |---|---|---|
-//! | [`config::plugin::ProgramPlugin`] | `netsplit-host` | A plan with real programs is rejected. |
+//! | [`config::plugin::ProgramPlugin`] | `netsplit-programs` | A plan with real programs is rejected. |
 //! | [`run_files::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
 //! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
 //! | [`netsplit_runtime::catalog::FlawedVariants`] | `netsplit-systems` | No system is known as a buggy variant. |

@@ -23,5 +23,5 @@ pub mod speed;
 use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
 // The tests of the servers page need the built-in servers.
 #[cfg(test)]
-use netsplit_host as _;
+use netsplit_programs as _;
 use netsplit_report as report;

@@ -33,7 +33,7 @@ use netsplit_core::run_files::{ReportRenderer, ReportRequest};
 use netsplit_core::{capsule, pipeline};
 use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, untrusted};
 #[cfg(test)]
-use netsplit_host as _;
+use netsplit_programs as _;
 
 use crate::judge::Results;
 use crate::plan::case::Case;

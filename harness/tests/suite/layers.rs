@@ -125,16 +125,15 @@ fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
     const FOUNDATION_CRATES: [&str; 6] = ["checker", "runtime", "nemesis", "workloads", "platform", "input"];
-    let layers: [(&str, &[&str]); 12] = [
+    let layers: [(&str, &[&str]); 11] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),
         ("programs/config", &[]),
         ("core", &["config", "interpose"]),
         ("programs/diagnosis", &["core"]),
-        ("programs", &["core", "diagnosis", "compose", "processes"]),
-        ("programs/host", &["core", "diagnosis", "programs", "processes"]),
+        ("programs", &["core", "diagnosis", "processes"]),
         ("report", &["core", "diagnosis"]),
-        ("testing", &["core", "host", "programs", "report"]),
+        ("testing", &["core", "programs", "report"]),
         ("campaign", &["core", "diagnosis", "report"]),
         ("compare", &["core", "report", "campaign", "systems"]),
         ("learn", &["core", "report", "campaign", "systems", "compare"]),
@@ -153,13 +152,12 @@ fn each_crate_depends_only_on_the_layers_below_it() {
 
 #[test]
 fn the_code_under_test_and_the_checker_know_nothing_of_the_harness() {
-    let layers: [(&str, &[&str]); 6] = [
+    let layers: [(&str, &[&str]); 5] = [
         ("../checker", &[]),
         ("../systems", &["runtime"]),
         ("../systems/runtime", &["platform"]),
         ("../systems/processes", &["platform"]),
         ("core/input", &["checker"]),
-        ("programs/compose", &[]),
     ];
     for (directory, dependencies) in layers {
         assert_eq!(Vec::from_iter(netsplit_dependencies(directory)), dependencies, "{directory}");
@@ -225,7 +223,6 @@ fn module_imports_have_no_cycles() {
     for mut remaining_modules in [
         facade_imports,
         import_graph("programs"),
-        import_graph("programs/host"),
         import_graph("compare"),
         import_graph("learn"),
         import_graph("testing"),
@@ -268,7 +265,11 @@ fn generic_code_does_not_import_the_maelstrom_module() {
         "src",
         "core/src",
         "programs/diagnosis/src",
-        "programs/host/src",
+        "programs/src/plan",
+        "programs/src/regressions",
+        "programs/src/secrets",
+        "programs/src/shrink",
+        "programs/src/simulate",
         "report/src",
         "testing/src",
         "campaign/src",
@@ -289,6 +290,11 @@ fn generic_code_does_not_import_the_maelstrom_module() {
             }
         }
     }
+}
+
+#[test]
+fn the_reader_of_compose_files_knows_nothing_else_of_netsplit() {
+    assert_eq!(import_graph("programs")["compose"], BTreeSet::new());
 }
 
 #[test]
@@ -318,7 +324,7 @@ fn only_netsplit_testing_can_omit_the_engine_compose_and_database_protocols() {
     let light = list_packages("netsplit-testing", "");
     for (package, features) in [("netsplit", ""), ("netsplit-testing", "programs")] {
         let full = list_packages(package, features);
-        for name in ["netsplit-processes ", "netsplit-host ", "netsplit-compose ", "postgres-protocol "] {
+        for name in ["netsplit-processes ", "netsplit-programs ", "yaml-rust2 ", "postgres-protocol "] {
             assert!(full.contains(name) && !light.contains(name), "{package} with `{features}`: {name}");
         }
     }

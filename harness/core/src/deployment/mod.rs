@@ -1,6 +1,6 @@
 //! What runs on the nodes: Rust code, or the real programs of a config.
 //!
-//! A stage whose work depends on that declares a small trait, and implements it for [`Simulated`]. `netsplit-host` has
+//! A stage whose work depends on that declares a small trait, and implements it for [`Simulated`]. `netsplit-programs` has
 //! the only other implementation, which reaches the stage through a [`Slot`]. A stage with a single step needs only a
 //! function.
 
@@ -37,7 +37,7 @@ impl<T: ?Sized> Slot<T> {
         self.0.get_or_init(|| programs);
     }
 
-    /// Returns the implementation. Panics if `netsplit-host` is not linked.
+    /// Returns the implementation. Panics if `netsplit-programs` is not linked.
     pub fn get(&self) -> &'static T {
         (program_plugin().fill_slots)();
         self.0.get().expect("the plugin fills every slot")

@@ -1,7 +1,7 @@
 //! The one link-time hook for real programs.
 //!
 //! Functions such as `Trial::run` take a plan and nothing else, so they must find the code for its config
-//! themselves. `netsplit-host` registers a [`ProgramPlugin`], and a build without that crate has none.
+//! themselves. `netsplit-programs` registers a [`ProgramPlugin`], and a build without that crate has none.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -102,17 +102,17 @@ fn find_program_plugin() -> Option<&'static ProgramPlugin> {
     inventory::iter::<ProgramPlugin>.into_iter().next()
 }
 
-/// Returns the plugin. Panics if `netsplit-host` is not linked.
+/// Returns the plugin. Panics if `netsplit-programs` is not linked.
 pub fn program_plugin() -> &'static ProgramPlugin {
     find_program_plugin().expect(NOT_BUILT)
 }
 
-/// Returns the operations on configs. Panics if `netsplit-host` is not linked.
+/// Returns the operations on configs. Panics if `netsplit-programs` is not linked.
 pub fn program_support() -> &'static dyn ProgramSupport {
     program_plugin().config_support
 }
 
-/// Returns the built-in servers, or an empty list if `netsplit-host` is not linked.
+/// Returns the built-in servers, or an empty list if `netsplit-programs` is not linked.
 pub fn built_in_servers() -> &'static [BuiltInServer] {
     find_program_plugin().map_or(&[], |plugin| plugin.servers)
 }

@@ -1,4 +1,4 @@
-//! The options and the results of a replay that is inspected. `netsplit-host` performs the inspection.
+//! The options and the results of a replay that is inspected. `netsplit-programs` performs the inspection.
 
 use std::collections::BTreeSet;
 use std::io;

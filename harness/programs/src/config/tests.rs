@@ -9,10 +9,10 @@ use netsplit_core::config::ProgramCluster;
 
 use super::*;
 use crate::config_types::NodeProgram;
-use crate::plan::Config;
-use crate::plan::case::Case;
-use crate::registry::Registry;
 use crate::view::{ClusterView, RunContext};
+use netsplit_core::plan::Config;
+use netsplit_core::plan::case::Case;
+use netsplit_core::registry::Registry;
 
 const STORE_CONFIG: &str = r#"
 command = "./store --id {name} --listen {address}:{port} --peers {peers}"

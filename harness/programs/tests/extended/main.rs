@@ -20,7 +20,6 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::{Recording, SimulationError, log, run};
-use netsplit_host as _;
 use netsplit_report as _;
 use netsplit_systems as _;
 use serde_json::{Value as Json, json};

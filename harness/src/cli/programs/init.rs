@@ -89,7 +89,7 @@ fn find_compose_file() -> Result<Option<String>> {
     let files = compose::discover_files(&directory).map_err(CliError::usage)?;
     if let Some(first_file) = files.first() {
         // The variable `COMPOSE_FILE` can select other files. In that case, the config names the directory.
-        let is_default = netsplit_compose::default_files(&directory) == files;
+        let is_default = netsplit_programs::compose::default_files(&directory) == files;
         let name = first_file.file_name().filter(|_| is_default).map_or(".".into(), |name| name.to_string_lossy());
         return Ok(Some(name.into_owned()));
     }

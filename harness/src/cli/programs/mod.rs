@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 
 use netsplit_config::ProgramCluster;
 use netsplit_config::built_in::BuiltInServer;
-use netsplit_host::simulate::probes::{timeouts, topology};
-use netsplit_host::simulate::processes;
 use netsplit_programs::application::images;
+use netsplit_programs::simulate::probes::{timeouts, topology};
+use netsplit_programs::simulate::processes;
 
 pub(super) use self::init::{Arguments as InitArguments, create_config, init};
 pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom, parse_availability};

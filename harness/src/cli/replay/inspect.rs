@@ -14,7 +14,7 @@ use netsplit_core::recording::Recording;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions;
 use netsplit_diagnosis::debug_options::{DebugError, DebugOptions, DebugOutput, StopAction};
-use netsplit_host::simulate::run_with_debugging;
+use netsplit_programs::simulate::run_with_debugging;
 use serde_json::json;
 
 use super::debug_flags::Until;

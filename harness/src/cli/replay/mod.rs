@@ -24,7 +24,7 @@ use netsplit_core::recording::{Recording, digest};
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::simulate::redis_server;
-use netsplit_host::project;
+use netsplit_programs::project;
 use serde_json::json;
 
 pub(super) use self::other_revision::describe_revision;

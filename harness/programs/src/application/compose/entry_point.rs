@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_compose::Project;
+use crate::compose::Project;
 
 use crate::config_types::{Port, Service};
 

@@ -1,6 +1,6 @@
 //! Explains why a service cannot run on this machine, and suggests a fix.
 
-use netsplit_compose::{Diagnostic, Service, paths};
+use crate::compose::{Diagnostic, Service, paths};
 
 use super::program::MissingProgram;
 use super::settings::Override;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_compose::{self as compose, Condition, Container, Diagnostic, Project, Restart, paths};
+use crate::compose::{self as compose, Condition, Container, Diagnostic, Project, Restart, paths};
 use netsplit_core::plan::to_millis;
 
 use super::failure::{BrokenService, Failure};

@@ -28,8 +28,8 @@ mod warnings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-pub use netsplit_compose::{Diagnostic, read_env_file};
-use netsplit_compose::{Location, Options, Project, Result, Variables, VolumeSource, format_names, paths};
+pub use crate::compose::{Diagnostic, read_env_file};
+use crate::compose::{Location, Options, Project, Result, Variables, VolumeSource, format_names, paths};
 
 pub use self::failure::{Failure, LikelyFix};
 use self::lowering::Lowering;
@@ -97,7 +97,7 @@ pub fn load(config_path: &Path, config_text: &str) -> Result<ComposeServices> {
 
 /// Returns the Compose files that `docker compose` would use in `directory`. The result is empty if there are none.
 pub fn discover_files(directory: &Path) -> Result<Vec<PathBuf>> {
-    netsplit_compose::discover_files(directory, &process_variables()).map_err(for_display)
+    crate::compose::discover_files(directory, &process_variables()).map_err(for_display)
 }
 
 fn process_variables() -> Variables {

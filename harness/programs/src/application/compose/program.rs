@@ -6,8 +6,8 @@
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 
-use netsplit_compose::paths::{file_name, join_in_container};
-use netsplit_compose::{BuildOutput, Container};
+use crate::compose::paths::{file_name, join_in_container};
+use crate::compose::{BuildOutput, Container};
 
 use crate::application::services::PACKAGE_BIN_DIRS;
 use crate::config_types::find_installed_program;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use netsplit_compose::{Build, Diagnostic, Location, Project, Result, Service, Variables, paths, split_command};
+use crate::compose::{Build, Diagnostic, Location, Project, Result, Service, Variables, paths, split_command};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -85,8 +85,8 @@ impl ComposeKeys {
     /// Returns the Compose files in the order in which they are merged.
     pub(super) fn files(&self, variables: &Variables) -> Result<Vec<PathBuf>> {
         let files = match &self.paths[..] {
-            [path] if !self.is_file_list && path.is_dir() => netsplit_compose::discover_files(path, variables)?,
-            [path] if !self.is_file_list => netsplit_compose::with_override_file(path.clone()),
+            [path] if !self.is_file_list && path.is_dir() => crate::compose::discover_files(path, variables)?,
+            [path] if !self.is_file_list => crate::compose::with_override_file(path.clone()),
             paths => paths.to_vec(),
         };
         let relative = |path: &Path| paths::relative_to(&self.directory, path);
@@ -95,7 +95,7 @@ impl ComposeKeys {
             None if files.is_empty() => "`compose` does not lead to a Compose file".to_owned(),
             None => return Ok(files),
         };
-        let fix = match netsplit_compose::default_files(&self.directory).first() {
+        let fix = match crate::compose::default_files(&self.directory).first() {
             Some(file) => format!("did you mean `{}`?", relative(file)),
             None => "give its path relative to the config file".to_owned(),
         };

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use netsplit_compose::paths::{file_name, strip_directory};
-use netsplit_compose::{Diagnostic, Location, Project, VolumeSource};
+use crate::compose::paths::{file_name, strip_directory};
+use crate::compose::{Diagnostic, Location, Project, VolumeSource};
 
 use super::{display_path, format_names};
 use crate::config_types::{Service, SharedVolume};

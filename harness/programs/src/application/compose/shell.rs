@@ -2,8 +2,8 @@
 //!
 //! Alpine's `/bin/sh` supports several extensions of Bash. The `/bin/sh` of Debian and Ubuntu does not.
 
-use netsplit_compose::Container;
-use netsplit_compose::paths::join_in_container;
+use crate::compose::Container;
+use crate::compose::paths::join_in_container;
 
 use crate::config_types::find_installed_program;
 use crate::untrusted;

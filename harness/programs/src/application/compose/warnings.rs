@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_compose::{Container, Diagnostic, Location, Project, Service};
+use crate::compose::{Container, Diagnostic, Location, Project, Service};
 
 use super::{display_path, format_names};
 
