@@ -9,12 +9,12 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-pub use netsplit_processes::InputFile;
+pub(crate) use netsplit_processes::InputFile;
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::TryRecvError;
 
 /// The host name of the machine that runs the commands without a node. All such commands of a run share the machine.
-pub const COMMAND_HOST: &str = "netsplit-commands";
+pub(crate) const COMMAND_HOST: &str = "netsplit-commands";
 
 /// The maximum number of characters that [`ExecOutput::summary`] quotes.
 const MAX_SUMMARY_CHARS: usize = 300;
@@ -22,42 +22,42 @@ const MAX_SUMMARY_CHARS: usize = 300;
 /// A command to run.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct ExecRequest {
+pub(crate) struct ExecRequest {
     /// The program and its arguments. A program name without a slash is searched on the command's `PATH`.
-    pub argv: Vec<String>,
+    pub(crate) argv: Vec<String>,
     /// The node whose files, environment and working directory the command uses. Without a node, the command runs in
     /// the project directory on [`COMMAND_HOST`].
-    pub node: Option<String>,
+    pub(crate) node: Option<String>,
     /// The environment variables to add.
-    pub environment: BTreeMap<String, String>,
+    pub(crate) environment: BTreeMap<String, String>,
     /// The files to create for the command.
-    pub input_files: Vec<InputFile>,
+    pub(crate) input_files: Vec<InputFile>,
     /// The simulated time after which the command is killed. The time also passes while the node is paused.
-    pub timeout: Duration,
+    pub(crate) timeout: Duration,
 }
 
 impl ExecRequest {
     /// Creates a request to run `argv` on [`COMMAND_HOST`].
-    pub fn new(argv: Vec<String>, timeout: Duration) -> ExecRequest {
+    pub(crate) fn new(argv: Vec<String>, timeout: Duration) -> ExecRequest {
         ExecRequest { argv, node: None, environment: BTreeMap::new(), input_files: Vec::new(), timeout }
     }
 
     /// Sets the node on which the command runs.
     #[must_use]
-    pub fn on_node(self, node: Option<impl Into<String>>) -> ExecRequest {
+    pub(crate) fn on_node(self, node: Option<impl Into<String>>) -> ExecRequest {
         ExecRequest { node: node.map(Into::into), ..self }
     }
 
     /// Sets an environment variable.
     #[must_use]
-    pub fn env(mut self, name: impl Into<String>, value: impl Into<String>) -> ExecRequest {
+    pub(crate) fn env(mut self, name: impl Into<String>, value: impl Into<String>) -> ExecRequest {
         self.environment.insert(name.into(), value.into());
         self
     }
 
     /// Adds a file called `file_name`, and sets the environment variable `variable` to its absolute path.
     #[must_use]
-    pub fn input_file(mut self, variable: &str, file_name: &str, contents: Vec<u8>) -> ExecRequest {
+    pub(crate) fn input_file(mut self, variable: &str, file_name: &str, contents: Vec<u8>) -> ExecRequest {
         self.input_files.push(InputFile { variable: variable.to_owned(), file_name: file_name.to_owned(), contents });
         self
     }
@@ -65,26 +65,26 @@ impl ExecRequest {
 
 /// The exit status and the output of a command. Bytes that are not valid UTF-8 are replaced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ExecOutput {
+pub(crate) struct ExecOutput {
     /// The exit code, or the negated number of the signal that terminated the command.
-    pub status: i32,
+    pub(crate) status: i32,
     /// The first 1 MiB of the standard output.
-    pub stdout: String,
+    pub(crate) stdout: String,
     /// The last 64 KiB of the standard error.
-    pub stderr: String,
+    pub(crate) stderr: String,
     /// Whether the standard output was longer than `stdout`.
-    pub is_truncated: bool,
+    pub(crate) is_truncated: bool,
 }
 
 impl ExecOutput {
     /// Returns whether the command exited with status 0.
-    pub fn is_success(&self) -> bool {
+    pub(crate) fn is_success(&self) -> bool {
         self.status == 0
     }
 
     /// Describes the exit in one line. The description quotes the last line of the standard error, or else the last
     /// line of the standard output.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let exit = match self.status {
             status @ 0.. => format!("exit status {status}"),
             signal => format!("killed by signal {}", signal.unsigned_abs()),
@@ -99,7 +99,7 @@ impl ExecOutput {
 
 /// The reason that a command has no exit status.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ExecError {
+pub(crate) enum ExecError {
     /// The run has no such node.
     #[error("there is no node `{node}`")]
     UnknownNode {
@@ -143,25 +143,25 @@ pub enum ExecError {
 
 impl ExecError {
     /// Returns whether the command may have had an effect.
-    pub fn may_have_run(&self) -> bool {
+    pub(crate) fn may_have_run(&self) -> bool {
         matches!(self, ExecError::TimedOut { .. } | ExecError::NodeStopped { .. })
     }
 }
 
 /// The result of a command.
-pub type ExecResult = Result<ExecOutput, ExecError>;
+pub(crate) type ExecResult = Result<ExecOutput, ExecError>;
 
 /// A command that has been requested. Awaiting it returns the command's result, and dropping it kills the command.
 #[derive(Debug)]
 #[must_use = "dropping an `Execution` kills the command"]
-pub struct Execution {
+pub(crate) struct Execution {
     /// `None` once the result has been taken.
     result_rx: Option<oneshot::Receiver<ExecResult>>,
 }
 
 impl Execution {
     /// Returns the result if the command has ended. The result is returned only once.
-    pub fn try_take(&mut self) -> Option<ExecResult> {
+    pub(crate) fn try_take(&mut self) -> Option<ExecResult> {
         let result = match self.result_rx.as_mut()?.try_recv() {
             Ok(result) => result,
             Err(TryRecvError::Empty) => return None,
@@ -193,7 +193,7 @@ thread_local! {
 }
 
 /// Starts a command after the current simulation step.
-pub fn spawn(request: ExecRequest) -> Execution {
+pub(crate) fn spawn(request: ExecRequest) -> Execution {
     let (result_tx, result_rx) = oneshot::channel();
     QUEUE.with_borrow_mut(|queue| {
         // Without a queue, the sender is dropped, and the result is `ExecError::Unsupported`.
@@ -205,17 +205,17 @@ pub fn spawn(request: ExecRequest) -> Execution {
 }
 
 /// Runs a command to completion.
-pub async fn run(request: ExecRequest) -> ExecResult {
+pub(crate) async fn run(request: ExecRequest) -> ExecResult {
     spawn(request).await
 }
 
 /// Lets the current thread's run accept commands.
-pub fn open_queue() {
+pub(crate) fn open_queue() {
     QUEUE.set(Some(Vec::new()));
 }
 
 /// Returns the commands that were requested since the last call, in order.
-pub fn take_queued() -> Vec<QueuedCommand> {
+pub(crate) fn take_queued() -> Vec<QueuedCommand> {
     QUEUE.with_borrow_mut(|queue| queue.as_mut().map_or_default(std::mem::take))
 }
 

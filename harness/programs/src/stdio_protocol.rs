@@ -7,7 +7,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::node::NodeError;
 
 /// The protocol that the programs of a run use on their standard input and output.
-pub trait StdioProtocol {
+pub(crate) trait StdioProtocol {
     /// Starts a session with a newly spawned process on the node with index `node_index`.
     fn start_session(
         self: Rc<Self>,
@@ -18,10 +18,10 @@ pub trait StdioProtocol {
 }
 
 /// Writes to the standard input of a process.
-pub type StdinWriter = Rc<dyn Fn(&[u8])>;
+pub(crate) type StdinWriter = Rc<dyn Fn(&[u8])>;
 
 /// A protocol session with a single process.
-pub trait StdioSession {
+pub(crate) trait StdioSession {
     /// Handles output from the program. `bytes` may contain partial lines.
     fn on_output(&self, bytes: &[u8]);
 

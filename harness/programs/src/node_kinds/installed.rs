@@ -18,28 +18,28 @@ use crate::view::ClusterView;
 
 /// The programs of a run, ready to start.
 #[derive(Default)]
-pub struct InstalledPrograms {
+pub(crate) struct InstalledPrograms {
     /// The program of each host that runs a program, keyed by host name.
-    pub node_programs: BTreeMap<String, NodeProgram>,
+    pub(crate) node_programs: BTreeMap<String, NodeProgram>,
     /// The command line of each client program. This is empty if the run uses netsplit's built-in clients.
-    pub client_commands: Vec<Vec<String>>,
+    pub(crate) client_commands: Vec<Vec<String>>,
     /// The port that clients connect to.
-    pub port: u16,
+    pub(crate) port: u16,
     /// The ports on which the programs may connect to each other in real-time mode, or `None` in simulated time.
-    pub real_time_ports: Option<BTreeSet<u16>>,
+    pub(crate) real_time_ports: Option<BTreeSet<u16>>,
     /// The wall-clock time of the hosts at the start of the run, measured from the Unix epoch.
-    pub initial_clock_time: Option<Duration>,
+    pub(crate) initial_clock_time: Option<Duration>,
     /// The protocol that the programs use on standard input and output, if any.
-    pub protocol: Option<Rc<dyn StdioProtocol>>,
+    pub(crate) protocol: Option<Rc<dyn StdioProtocol>>,
     /// The host directories that are mounted specially for the programs.
-    pub mounts: Mounts,
+    pub(crate) mounts: Mounts,
     /// The `PATH` of the commands that do not run on a node of the cluster, if the config can have such commands.
-    pub command_search_path: Option<String>,
+    pub(crate) command_search_path: Option<String>,
 }
 
 impl InstalledPrograms {
     /// Returns the programs of the hosts and of the clients, or `None` if `case` has no real programs.
-    pub fn for_case(case: &Case) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
+    pub(crate) fn for_case(case: &Case) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let Some(cluster) = &case.plan.cluster else {
             let policy = case.system.redis.filter(|_| case.redis == RedisKind::Server);
             return Ok(policy.map(|policy| redis_server(case, policy)));

@@ -29,11 +29,11 @@ use crate::config_types::{NumberReader, ProgramCluster, ProgramDigests, ProgramS
 use crate::requests::Requester;
 use crate::view::ClusterView;
 use crate::workloads::monotonic::RequestNumberReader;
-pub use installed::InstalledPrograms;
+pub(crate) use installed::InstalledPrograms;
 use maelstrom::MaelstromNodes;
 
 /// Returns the kind of a config's nodes.
-pub fn for_cluster(cluster: &ProgramCluster) -> Box<dyn NodeKind + '_> {
+pub(crate) fn for_cluster(cluster: &ProgramCluster) -> Box<dyn NodeKind + '_> {
     match &cluster.maelstrom {
         None => Box::new(ClusterView(cluster)),
         Some(options) => Box::new(MaelstromNodes { cluster, options }),
@@ -41,7 +41,7 @@ pub fn for_cluster(cluster: &ProgramCluster) -> Box<dyn NodeKind + '_> {
 }
 
 /// This crate's implementation of [`ProgramSupport`].
-pub struct ProgramSupportImpl;
+pub(crate) struct ProgramSupportImpl;
 
 impl ProgramSupport for ProgramSupportImpl {
     fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)> {

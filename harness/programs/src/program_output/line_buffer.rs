@@ -2,19 +2,19 @@
 
 /// Holds the unfinished last line of a stream.
 #[derive(Debug)]
-pub struct LineBuffer {
+pub(crate) struct LineBuffer {
     partial_line: Vec<u8>,
     max_line_bytes: usize,
 }
 
 impl LineBuffer {
     /// Creates a buffer that truncates every line to `max_line_bytes`.
-    pub fn new(max_line_bytes: usize) -> LineBuffer {
+    pub(crate) fn new(max_line_bytes: usize) -> LineBuffer {
         LineBuffer { partial_line: Vec::new(), max_line_bytes }
     }
 
     /// Appends bytes and returns the lines that they complete, without the line feeds.
-    pub fn push(&mut self, bytes: &[u8]) -> Vec<Vec<u8>> {
+    pub(crate) fn push(&mut self, bytes: &[u8]) -> Vec<Vec<u8>> {
         let (mut lines, mut start) = (Vec::new(), 0);
         for end in memchr::memchr_iter(b'\n', bytes) {
             self.append_to_partial_line(&bytes[start..end]);
@@ -26,7 +26,7 @@ impl LineBuffer {
     }
 
     /// Removes and returns the unfinished line.
-    pub fn take_partial_line(&mut self) -> Vec<u8> {
+    pub(crate) fn take_partial_line(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.partial_line)
     }
 

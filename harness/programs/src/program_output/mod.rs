@@ -2,13 +2,13 @@
 
 mod line_buffer;
 mod rate_limit;
-pub mod sdk;
+pub(crate) mod sdk;
 
-pub use line_buffer::LineBuffer;
-pub use rate_limit::RateLimit;
+pub(crate) use line_buffer::LineBuffer;
+pub(crate) use rate_limit::RateLimit;
 
 /// The maximum length of a line that a client program or a Maelstrom node prints on its standard output.
-pub const MAX_LINE_BYTES: usize = 16 << 20;
+pub(crate) const MAX_LINE_BYTES: usize = 16 << 20;
 
 /// The maximum number of bytes that netsplit buffers for the programs of a run in one second of simulated time.
-pub const MAX_BYTES_PER_SECOND: usize = 128 << 20;
+pub(crate) const MAX_BYTES_PER_SECOND: usize = 128 << 20;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Counts bytes or lines within each whole second.
 #[derive(Debug)]
-pub struct RateLimit {
+pub(crate) struct RateLimit {
     max_per_second: usize,
     current_second: u64,
     current_count: usize,
@@ -12,12 +12,12 @@ pub struct RateLimit {
 
 impl RateLimit {
     /// Creates a limit of `max_per_second` per simulated second.
-    pub fn new(max_per_second: usize) -> RateLimit {
+    pub(crate) fn new(max_per_second: usize) -> RateLimit {
         RateLimit { max_per_second, current_second: 0, current_count: 0 }
     }
 
     /// Adds `amount` at time `now`, and returns whether the current second is still within the limit.
-    pub fn try_consume(&mut self, now: Duration, amount: usize) -> bool {
+    pub(crate) fn try_consume(&mut self, now: Duration, amount: usize) -> bool {
         if self.current_second != now.as_secs() {
             (self.current_second, self.current_count) = (now.as_secs(), 0);
         }

@@ -21,7 +21,7 @@ const NON_FINITE_NUMBERS: [&[u8]; 3] = [b"NaN", b"-Infinity", b"Infinity"];
 
 /// One object of an SDK's output.
 #[derive(Debug, PartialEq, Eq)]
-pub enum SdkRecord {
+pub(crate) enum SdkRecord {
     /// An assertion was declared or evaluated.
     Assertion(SdkAssertion),
     /// The program has called `setup_complete`.
@@ -34,22 +34,22 @@ pub enum SdkRecord {
 
 /// The declaration or one evaluation of an assertion.
 #[derive(Debug, PartialEq, Eq)]
-pub struct SdkAssertion {
+pub(crate) struct SdkAssertion {
     /// When the assertion must hold.
-    pub kind: CheckKind,
+    pub(crate) kind: CheckKind,
     /// The message that identifies the assertion.
-    pub name: String,
+    pub(crate) name: String,
     /// `None` for a declaration.
-    pub condition: Option<bool>,
+    pub(crate) condition: Option<bool>,
     /// The source location, or an empty string.
-    pub location: String,
+    pub(crate) location: String,
     /// The details that the program attached, or an empty string.
-    pub details: String,
+    pub(crate) details: String,
 }
 
 /// Splits the output of one process into records, in linear time and bounded memory.
 #[derive(Debug, Default)]
-pub struct SdkParser {
+pub(crate) struct SdkParser {
     /// The bytes of the current object.
     object: Vec<u8>,
     /// The number of open braces.
@@ -69,12 +69,12 @@ enum Position {
 
 impl SdkParser {
     /// Consumes `bytes`, and returns the records that they complete.
-    pub fn push(&mut self, bytes: &[u8]) -> Vec<SdkRecord> {
+    pub(crate) fn push(&mut self, bytes: &[u8]) -> Vec<SdkRecord> {
         bytes.iter().filter_map(|&byte| self.push_byte(byte)).collect()
     }
 
     /// Returns whether the output so far ends between two records.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.object.is_empty() && self.position == OutsideString
     }
 
