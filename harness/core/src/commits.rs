@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use netsplit_platform::between_runs;
+use netsplit_runtime::platform::between_runs;
 use sha2::{Digest, Sha256};
 
 /// The `git log` argument that limits the output to the most recent commits.

@@ -9,8 +9,8 @@ use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::redis_server;
-use netsplit_platform::Platform;
 use netsplit_programs::simulate::processes::probe_engine;
+use netsplit_runtime::platform::Platform;
 use serde_json::json;
 
 use super::config::{first_system_config, resolve_registry};

@@ -124,7 +124,7 @@ fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
 
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
-    const FOUNDATION_CRATES: [&str; 6] = ["checker", "runtime", "nemesis", "workloads", "platform", "input"];
+    const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "input"];
     let layers: [(&str, &[&str]); 11] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),
@@ -155,8 +155,8 @@ fn the_code_under_test_and_the_checker_know_nothing_of_the_harness() {
     let layers: [(&str, &[&str]); 5] = [
         ("../checker", &[]),
         ("../systems", &["runtime"]),
-        ("../systems/runtime", &["platform"]),
-        ("../systems/processes", &["platform"]),
+        ("../systems/runtime", &[]),
+        ("../systems/processes", &["runtime"]),
         ("core/input", &["checker"]),
     ];
     for (directory, dependencies) in layers {

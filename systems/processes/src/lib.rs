@@ -39,7 +39,7 @@ mod engine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tests;
 
-pub use netsplit_platform::{Emulator, Error, Gap, GapKind, PROJECT_DIRECTORY, Platform, listen_address};
+pub use netsplit_runtime::platform::{Emulator, Error, Gap, GapKind, PROJECT_DIRECTORY, Platform, listen_address};
 
 pub use affinity::run_pinned_to_cpu;
 pub use cluster::Cluster;

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub(crate) use netsplit_platform::PROJECT_DIRECTORY;
+pub(crate) use netsplit_runtime::platform::PROJECT_DIRECTORY;
 
 /// The path through which programs access their node's directory. The path is the same in every run, regardless of the
 /// directory's location on the host.

@@ -189,7 +189,7 @@ pub struct Annotations {
     pub crashes: Vec<crashes::ProgramCrash>,
     /// The differences from a real deployment that real programs met.
     #[doc(hidden)]
-    pub gaps: Vec<netsplit_platform::Gap>,
+    pub gaps: Vec<crate::platform::Gap>,
     /// The nodes that had exited at the end of the run, and that their restart policy left down.
     pub stopped_services: Vec<String>,
     /// The protocol steps that nodes reported, in order.

@@ -15,6 +15,7 @@
 //! | `clients` | The HTTP clients that the built-in workloads use |
 //! | `annotations` | Typed facts about the errors and node states in a recording |
 //! | `causes` | The operation and the message that led to each message and each change of state |
+//! | `platform` | The errors, platform checks and TCP timers that the simulator shares with the engine for real programs |
 //! | `sync` | A mutex whose `lock` returns the guard directly |
 //!
 //! The last six modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
@@ -35,6 +36,7 @@ pub mod drop_in;
 pub mod hooks;
 pub mod net;
 pub mod node;
+pub mod platform;
 #[doc(hidden)]
 pub mod redis;
 #[doc(hidden)]

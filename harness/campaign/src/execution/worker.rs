@@ -11,7 +11,7 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use netsplit_platform::between_runs;
+use netsplit_runtime::platform::between_runs;
 
 use super::clock::now;
 use super::memory;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_platform::{Error, Platform};
+use netsplit_runtime::platform::{Error, Platform};
 
 use crate::config::ProgramsNotAllowedError;
 use crate::recording::{EarlyEnd, EarlyTermination};

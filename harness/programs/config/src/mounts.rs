@@ -3,7 +3,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use netsplit_platform::PROJECT_DIRECTORY;
+use netsplit_runtime::platform::PROJECT_DIRECTORY;
 
 use crate::ProgramCluster;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
-use netsplit_platform::listen_address;
+use netsplit_runtime::platform::listen_address;
 use serde::{Deserialize, Serialize};
 
 /// The program that a node runs, with all placeholders filled in.

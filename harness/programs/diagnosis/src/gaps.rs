@@ -14,7 +14,7 @@ use netsplit_core::judge::precedence::Detection;
 use netsplit_core::judge::{CheckerResult, SETUP_CHECKER, unanswered};
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
-use netsplit_platform::{Gap, GapKind};
+use netsplit_runtime::platform::{Gap, GapKind};
 
 use crate::checks::describe::code;
 

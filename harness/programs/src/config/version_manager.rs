@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 
-use netsplit_platform::between_runs;
+use netsplit_runtime::platform::between_runs;
 
 use crate::config_types::find_installed_program;
 use crate::untrusted;

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_platform::PROJECT_DIRECTORY;
 use netsplit_runtime::annotations::checks::CheckKind;
+use netsplit_runtime::platform::PROJECT_DIRECTORY;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value as Json;

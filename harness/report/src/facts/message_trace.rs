@@ -10,10 +10,10 @@ use std::time::Duration;
 use netsplit_core::text::format_count;
 use netsplit_diagnosis::protocol_decoders::ConnectionDecoders;
 use netsplit_nemesis::Step;
-use netsplit_platform::tcp_timers::MIN_RTO;
 use netsplit_runtime::causes::UnsentRequest;
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use netsplit_runtime::net::message_text;
+use netsplit_runtime::platform::tcp_timers::MIN_RTO;
 
 use super::context::ReportContext;
 use crate::plan::CLIENTS;

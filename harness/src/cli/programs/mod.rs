@@ -93,7 +93,7 @@ pub(super) fn require_server_installed(registry: &Registry) -> Result<()> {
 
 /// Returns whether this machine can never run the engine. Any other error must not weaken the checks.
 pub(super) fn is_engine_unavailable() -> bool {
-    use netsplit_platform::Error::{TracingForbidden, WrongSystem};
+    use netsplit_runtime::platform::Error::{TracingForbidden, WrongSystem};
 
     matches!(processes::probe_engine(), Err(ProgramError::Engine(WrongSystem | TracingForbidden(_))))
 }

@@ -10,7 +10,7 @@ use crate::engine::spin_detection::has_spin_input_changed;
 use crate::engine::tsc::TscGuard;
 use crate::engine::{Engine, ProcessId, ResumeAction, Thread, ThreadId, Wait};
 use crate::{Error, Event};
-use netsplit_platform::block_spawns;
+use netsplit_runtime::platform::block_spawns;
 
 impl Engine {
     /// Runs the programs until all threads are blocked, and returns the resulting events in order.

@@ -95,7 +95,7 @@ impl Engine {
             },
         );
         // The child has closed its copies of the engine's descriptors by the time it first stops.
-        let (pid, stop) = netsplit_platform::between_runs(|| {
+        let (pid, stop) = netsplit_runtime::platform::between_runs(|| {
             let pid = Pid::from_raw(command.spawn()?.id() as i32);
             Ok((pid, sys::wait(Some(pid))))
         })

@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use self::ScheduledStep::{Arrival, ConnectTimeout, Datagram, DatagramRefused, Retransmit};
-use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
+use netsplit_runtime::platform::tcp_timers::CONNECT_TIMEOUT;
 
 use super::flow::{Flow, InFlightSegment, Segment, Side};
 use super::retransmission::IDLE_CHECK_INTERVAL;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{ACK_TIMEOUT, MIN_RTO, backoff, syn_backoff};
+use netsplit_runtime::platform::tcp_timers::{ACK_TIMEOUT, MIN_RTO, backoff, syn_backoff};
 
 use super::carrier::{Carrier, ScheduledStep};
 use super::flow::{Segment, Side};

@@ -92,7 +92,7 @@ impl Engine {
     /// `Engine::between_runs(|| command.output())`. Otherwise the child briefly inherits the descriptors of engines on
     /// other threads, which makes their runs nondeterministic.
     pub fn between_runs<T>(work: impl FnOnce() -> T) -> T {
-        netsplit_platform::between_runs(work)
+        netsplit_runtime::platform::between_runs(work)
     }
 
     /// Runs `work`, which calls [`Engine::run`] repeatedly, and saves CPU time by keeping the thread set up between the

@@ -8,8 +8,8 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use netsplit_core::untrusted::{sanitize, shell_quote};
-use netsplit_platform::between_runs;
 pub use netsplit_runtime::annotations::crashes::{CoreDump, ProgramCrash};
+use netsplit_runtime::platform::between_runs;
 
 /// The advice for a machine without gdb.
 pub const GDB_INSTALL_HINT: &str = "install gdb, for example with `apt install gdb` or `dnf install gdb`";

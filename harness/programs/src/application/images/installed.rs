@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use netsplit_platform::between_runs;
+use netsplit_runtime::platform::between_runs;
 
 use super::{Image, Reference, SCRIPT_DIR};
 use crate::config_types::{Service, find_installed_program};

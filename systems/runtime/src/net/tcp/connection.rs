@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{ACK_TIMEOUT, CONNECT_TIMEOUT, HANDSHAKE_RTO, backoff, syn_backoff};
+use crate::platform::tcp_timers::{ACK_TIMEOUT, CONNECT_TIMEOUT, HANDSHAKE_RTO, backoff, syn_backoff};
 use tokio::io::ReadBuf;
 
 use super::receiver::Receiver;

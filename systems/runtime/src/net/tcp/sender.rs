@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use crate::platform::tcp_timers::{MIN_RTO, backoff};
 use bytes::{Buf, BytesMut};
-use netsplit_platform::tcp_timers::{MIN_RTO, backoff};
 
 use super::segment::{Ack, Kind, MAX_PAYLOAD_BYTES};
 

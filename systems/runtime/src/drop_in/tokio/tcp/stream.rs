@@ -32,7 +32,7 @@ pub(in crate::drop_in) async fn open_stream(net: &Net, host: &str, port: u16) ->
     let simulated_ip = host.parse::<IpAddr>().ok().filter(|_| !net.is_real());
     let name = simulated_ip.and_then(turmoil::reverse_lookup);
     let host = name.as_deref().unwrap_or(host).into();
-    ::tokio::time::timeout(netsplit_platform::tcp_timers::CONNECT_TIMEOUT, net.open_stream(&host, port)).await?
+    ::tokio::time::timeout(crate::platform::tcp_timers::CONNECT_TIMEOUT, net.open_stream(&host, port)).await?
 }
 
 /// A TCP connection on the simulated network. Outside a simulation, it is a real connection.

@@ -1,6 +1,6 @@
 //! The items that the engine for real programs shares with code that must build without the engine.
 //!
-//! This crate is internal. `netsplit-processes` is the engine, and re-exports the supported items.
+//! This module is internal. `netsplit-processes` is the engine, and re-exports the supported items.
 
 mod detect;
 pub mod error;

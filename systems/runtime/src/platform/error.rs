@@ -5,8 +5,8 @@ use std::io;
 /// An error that prevents a cluster from starting or continuing.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The [`Platform`](crate::Platform) does not support this kind of cluster.
-    #[error("running real programs needs native x86-64 Linux, but this is {}", crate::Platform::current())]
+    /// The [`Platform`](super::Platform) does not support this kind of cluster.
+    #[error("running real programs needs native x86-64 Linux, but this is {}", super::Platform::current())]
     WrongSystem,
     /// The kernel or the container's security policy forbids `ptrace`.
     #[error("running real programs needs ptrace, which this machine or container forbids: {0}")]

@@ -8,7 +8,7 @@ use std::{fmt, fs};
 /// The platform that this process runs on.
 ///
 /// ```
-/// let platform = netsplit_platform::Platform::current();
+/// let platform = netsplit_runtime::platform::Platform::current();
 /// if !platform.supports_engine() {
 ///     eprintln!("real programs cannot be traced on {platform}");
 /// }
@@ -40,7 +40,7 @@ impl Platform {
     }
 
     /// Returns whether an `Engine` can be created. Starting a program can still fail with
-    /// [`Error::TracingForbidden`](crate::Error::TracingForbidden).
+    /// [`Error::TracingForbidden`](super::Error::TracingForbidden).
     pub fn supports_engine(self) -> bool {
         (self.os, self.arch, self.emulator) == ("linux", "x86_64", None)
     }
