@@ -125,7 +125,7 @@ impl<'a> Report<'a> {
     #[doc(hidden)]
     pub fn cause(&self) -> Option<String> {
         let context = ReportContext::new(self);
-        cause::Cause::new(&context, context.account().as_ref()).paragraph()
+        cause::Cause::new(&context, context.account()).paragraph()
     }
 
     /// Renders the figure of the account next to the numbered cause. It needs the style sheet of [`layout::Page`].
@@ -154,7 +154,7 @@ impl<'a> Report<'a> {
 }
 
 fn plain_summary(context: &ReportContext<'_>) -> Vec<(&'static str, String)> {
-    let lines = summary::lines(context, context.account().as_ref());
+    let lines = summary::lines(context, context.account());
     lines.iter().map(|line| (line.label, line.plain_lines().join("\n"))).collect()
 }
 

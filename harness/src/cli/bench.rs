@@ -59,6 +59,10 @@ pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8> {
         SpeedStats::measure(&Config { nodes: node_count, ..config.clone() }, run_count, registry)
             .map_err(CliError::usage)
     };
+    for &nodes in &arguments.nodes {
+        Config { nodes, ..config.clone() }.validate(registry)?;
+    }
+
     // Do a warm-up run, because the first run in a process includes one-time initialization.
     let default_nodes = config.nodes;
     measure(default_nodes, 1)?;

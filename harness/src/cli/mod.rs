@@ -253,6 +253,7 @@ impl From<SimulationError> for CliError {
 impl From<SweepError> for CliError {
     fn from(error: SweepError) -> CliError {
         match error {
+            SweepError::Plan(error) => error.into(),
             SweepError::Files(path, error) => write_error(&path, &error),
             other_error => CliError::internal(other_error),
         }

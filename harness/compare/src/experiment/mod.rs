@@ -32,7 +32,7 @@ use crate::metrics::observation::Observation;
 use crate::metrics::stream::Downtime;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
-use crate::plan::{BadConfig, to_millis};
+use crate::plan::{BadConfig, Config, to_millis};
 use crate::plans::{Run, Scenario};
 use crate::simulate::SimulationError;
 use crate::table::Profile;
@@ -94,7 +94,12 @@ impl Experiment {
             return Err(BadConfig::Inconsistent(reason.to_owned()));
         }
 
-        let sample = Run::new(Scenario::HEALTHY, workload.name, 0, 0).plan(&compared_system, &settings)?;
+        // The runs with random faults are the longest.
+        let sample_run = Run::new(Scenario::HEALTHY, workload.name, 0, 0);
+        let config = Config { time_limit: settings.duration, ..sample_run.config(&compared_system, &settings) };
+        config.validate(&compared_system.registry)?;
+
+        let sample = sample_run.plan(&compared_system, &settings)?;
         let placement = Placement::new(&sample, settings.regions.as_ref())?;
         // A claim can depend on the number of nodes.
         let compared_system = ComparedSystem { system: sample.system, ..compared_system }.with_regions(&placement)?;

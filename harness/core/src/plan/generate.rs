@@ -20,7 +20,7 @@ use super::case::build_cluster;
 use super::default_mix::{describe_untestable_model, is_example};
 use super::faults::{FaultRequest, planner};
 use super::latency::{required_timeout_scale, scale_for_timeout};
-use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
+use super::{BadConfig, Config, Latency, Plan, to_millis};
 use crate::deployment::{OuterPhases, Timing};
 use crate::hooks::Threshold;
 use crate::registry::Registry;
@@ -48,7 +48,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     // A name such as `quorum:nodes=3` overrides the number of nodes.
     let named_count = registry.variant(system_name, None)?.node_count();
     let config = &Config { nodes: named_count.unwrap_or(config.nodes), ..config.clone() };
-    limits::check_config(config, registry)?;
+    config.validate(registry)?;
 
     let variant = registry.variant(system_name, Some(config.nodes))?;
     let workload = registry.workload(&config.workload)?;

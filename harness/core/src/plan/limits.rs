@@ -46,34 +46,36 @@ pub(crate) fn check_range(label: &'static str, value: u64, min: u64, max: u64) -
     }
 }
 
-/// Checks `config` before its plan is generated, because generating an oversized plan could exhaust the memory.
-pub(super) fn check_config(config: &Config, registry: &Registry) -> Result<(), BadConfig> {
-    let length_ms = to_millis(config.time_limit);
-    check_range("the number of nodes", config.nodes as u64, 1, MAX_NODES)?;
-    check_range("the number of clients", config.clients as u64, 1, MAX_CLIENTS)?;
-    check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
-    check_range("the rate", u64::from(config.rate), 1, 100_000)?;
+impl Config {
+    /// Checks the sizes against the limits. This precedes the generation of a plan, which could exhaust the memory.
+    pub fn validate(&self, registry: &Registry) -> Result<(), BadConfig> {
+        let length_ms = to_millis(self.time_limit);
+        check_range("the number of nodes", self.nodes as u64, 1, MAX_NODES)?;
+        check_range("the number of clients", self.clients as u64, 1, MAX_CLIENTS)?;
+        check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
+        check_range("the rate", u64::from(self.rate), 1, 100_000)?;
 
-    let operation_count = u64::from(config.rate) * length_ms / 1000;
-    check_range(
-        "the number of operations (--rate × --duration, at 4 kB of memory each)",
-        operation_count,
-        0,
-        MAX_GENERATED_OPERATIONS,
-    )?;
+        let operation_count = u64::from(self.rate) * length_ms / 1000;
+        check_range(
+            "the number of operations (--rate × --duration, at 4 kB of memory each)",
+            operation_count,
+            0,
+            MAX_GENERATED_OPERATIONS,
+        )?;
 
-    // A cluster that was built in code or read from a campaign directory has not been validated yet.
-    let deployment = registry.deployment();
-    if let Some(reason) = deployment
-        .node_kind()
-        .validation_error()
-        .or_else(|| deployment.get(|cluster| cluster.check_node_count(config.nodes).err()))
-    {
-        return Err(BadConfig::Inconsistent(reason));
+        // A cluster that was built in code or read from a campaign directory has not been validated yet.
+        let deployment = registry.deployment();
+        if let Some(reason) = deployment
+            .node_kind()
+            .validation_error()
+            .or_else(|| deployment.get(|cluster| cluster.check_node_count(self.nodes).err()))
+        {
+            return Err(BadConfig::Inconsistent(reason));
+        }
+
+        let step_count = operation_count * deployment.get(ProgramCluster::max_steps_per_operation);
+        check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)
     }
-
-    let step_count = operation_count * deployment.get(ProgramCluster::max_steps_per_operation);
-    check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)
 }
 
 /// Checks all sizes, times and string lengths in `plan` against the limits.

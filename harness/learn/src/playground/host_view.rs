@@ -79,8 +79,8 @@ pub(super) struct HostHistory<'a> {
 }
 
 impl<'a> HostHistory<'a> {
-    pub(super) fn new(
-        context: &ReportContext<'a>,
+    pub(super) fn new<'r: 'a>(
+        context: &ReportContext<'r>,
         replica: &'a Replica<'a>,
         faults: &'a [ActiveFault<'a>],
     ) -> HostHistory<'a> {

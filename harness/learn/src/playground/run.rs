@@ -127,7 +127,10 @@ impl DesignRun {
             STALE_READ => own_stale_read(&trial, anomaly).is_some(),
             LOST_WRITE => {
                 let context = ReportContext::new(&Report::of_trial(&trial));
-                context.account().and_then(|account| account.miss?.loss).is_none_or(|loss| to_millis(loss.at) <= now_ms)
+                context
+                    .account()
+                    .and_then(|account| account.miss.as_ref()?.loss.as_ref())
+                    .is_none_or(|loss| to_millis(loss.at) <= now_ms)
             }
             _ => true,
         }

@@ -56,7 +56,7 @@ pub struct ReportContext<'a> {
     pub end: Duration,
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
-    miss: OnceCell<Option<Miss>>,
+    account: OnceCell<Option<Account<'a>>>,
     inferred_config: OnceCell<Option<Config>>,
 }
 
@@ -82,7 +82,7 @@ impl<'a> ReportContext<'a> {
             end: last_event_time.max(report.results.simulated),
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
-            miss: OnceCell::new(),
+            account: OnceCell::new(),
             inferred_config: OnceCell::new(),
         }
     }
@@ -116,14 +116,14 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the recorded facts that led to the counterexample, if the nodes reported their state.
     #[doc(hidden)]
-    pub fn account(&self) -> Option<Account<'a>> {
-        Account::new(self)
+    pub fn account(&self) -> Option<&Account<'a>> {
+        self.account.get_or_init(|| Account::new(self)).as_ref()
     }
 
     /// Returns how a write was missed, if `evidence` is the counterexample and has an account of that.
     pub(crate) fn miss(&self, evidence: &Evidence) -> Option<&Miss> {
         self.counterexample().filter(|(_, first)| *first == evidence)?;
-        self.miss.get_or_init(|| self.account()?.miss).as_ref()
+        self.account()?.miss.as_ref()
     }
 
     /// Returns the command that runs this plan, or similar plans, on `system` with `seeds`.

@@ -175,18 +175,17 @@ const MESSAGE_SEPARATOR: &str = " · ";
 /// A message counts as delayed by a fault only if it exceeds the link latency by more than this margin.
 const DELAY_TOLERANCE: Duration = Duration::from_millis(20);
 
-/// The undelivered messages in one direction of a connection. Each entry is a message index and the number of bytes
-/// still to be delivered.
-type InFlightQueue = VecDeque<(usize, u32)>;
+/// The undelivered messages in one direction of a connection. Each entry has the index of the message, if it is traced, and
+/// the number of bytes still to be delivered.
+type InFlightQueue = VecDeque<(Option<usize>, u32)>;
 
-/// Returns the messages for which `should_include` returns true, in send order. `should_include` receives the send time
-/// and the arrival time.
+/// Returns the messages for which `should_include` returns true, in send order. `should_include` receives the position
+/// in the message log and the send time.
 pub fn trace_messages<'a>(
     context: &ReportContext<'a>,
-    should_include: impl Fn(Duration, Option<Duration>) -> bool,
+    should_include: impl Fn(usize, Duration) -> bool,
 ) -> Vec<TracedMessage<'a>> {
-    let mut traced_messages = match_deliveries(context);
-    traced_messages.retain(|message| should_include(message.sent_at, message.arrival_time()));
+    let mut traced_messages = match_deliveries(context, should_include);
     for message in &mut traced_messages {
         message.stopped_by = find_stop(context, message);
         message.outcome = classify_outcome(context, message);
@@ -216,16 +215,22 @@ pub(crate) fn trace_unsent<'a>(context: &ReportContext<'a>, request: &'a UnsentR
     Some(message)
 }
 
-/// Matches sends with deliveries and returns one entry per message. The outcomes do not take the fault schedule into
+/// Matches sends with deliveries and returns one entry per included message. The outcomes do not take the fault schedule into
 /// account yet.
-fn match_deliveries<'a>(context: &ReportContext<'a>) -> Vec<TracedMessage<'a>> {
+fn match_deliveries<'a>(
+    context: &ReportContext<'a>,
+    should_include: impl Fn(usize, Duration) -> bool,
+) -> Vec<TracedMessage<'a>> {
     let Recording { record, contents, .. } = context.recording;
-    let mut traced_messages = Vec::new();
+    let is_included =
+        |position, message: &Message| message.what != MessageEvent::Deliver && should_include(position, message.time());
+    let included = record.messages.iter().enumerate().filter(|(position, message)| is_included(*position, message));
+    let mut traced_messages = Vec::with_capacity(included.count());
     let mut in_flight: BTreeMap<(u16, u16, u16, bool), InFlightQueue> = BTreeMap::new();
     let mut readers = ConnectionDecoders::default();
     for (position, (message, content)) in contents.pair_with_prefixes(&record.messages).enumerate() {
         let connection = (message.from, message.to, message.port, message.dialled);
-        let traced_message = TracedMessage {
+        let mut traced_message = TracedMessage {
             from: message.from,
             to: message.to,
             sender: host_name(context, message.from),
@@ -239,15 +244,13 @@ fn match_deliveries<'a>(context: &ReportContext<'a>) -> Vec<TracedMessage<'a>> {
             content,
             texts: Vec::new(),
         };
+        let index = is_included(position, message).then_some(traced_messages.len());
         match message.what {
-            MessageEvent::Connect => traced_messages.push(traced_message),
-            MessageEvent::Lose => {
-                traced_messages.push(TracedMessage { outcome: DeliveryOutcome::Lost, ..traced_message });
-            }
+            MessageEvent::Connect => {}
+            MessageEvent::Lose => traced_message.outcome = DeliveryOutcome::Lost,
             MessageEvent::Send => {
-                in_flight.entry(connection).or_default().push_back((traced_messages.len(), message.size_bytes));
-                let texts = readers.read(message, contents.full_payload(position).unwrap_or(content));
-                traced_messages.push(TracedMessage { texts, ..traced_message });
+                in_flight.entry(connection).or_default().push_back((index, message.size_bytes));
+                traced_message.texts = readers.read(message, contents.full_payload(position).unwrap_or(content));
             }
             MessageEvent::Deliver => {
                 let Some(queue) = in_flight.get_mut(&connection).filter(|queue| !queue.is_empty()) else {
@@ -258,6 +261,7 @@ fn match_deliveries<'a>(context: &ReportContext<'a>) -> Vec<TracedMessage<'a>> {
                 apply_delivery(queue, message, &mut traced_messages);
             }
         }
+        traced_messages.extend(index.map(|_| traced_message));
     }
     traced_messages
 }
@@ -271,7 +275,9 @@ fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, messages: &mut 
             return;
         }
         delivered_bytes -= *remaining_bytes;
-        messages[*index].outcome = DeliveryOutcome::Arrived(delivery.time());
+        if let Some(index) = index {
+            messages[*index].outcome = DeliveryOutcome::Arrived(delivery.time());
+        }
         queue.pop_front();
     }
 }

@@ -10,6 +10,7 @@ use super::outline;
 use super::sections::counterexample::TimelinePosition;
 use super::sections::messages;
 use super::table::captioned::CaptionedTable;
+use crate::facts::account::Account;
 use crate::facts::context::ReportContext;
 use crate::sentences::summary::SummaryLine;
 use crate::sentences::value_names::{Part, ValueNames};
@@ -64,11 +65,12 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
 /// Renders the title, the summary and its steps. Also returns the figure, if one is wanted.
 fn render_summary(context: &ReportContext<'_>, has_figure: bool) -> (MarkdownWriter, Option<Figure>) {
     let account = context.account();
-    let names = account.as_ref().map_or_default(|account| ValueNames::new(context, account));
-    let lines = summary::lines_for_file(context, account.as_ref());
+    let names = account.map_or_default(|account| ValueNames::new(context, account));
+    let lines = summary::lines_for_file(context, account);
     let steps: Vec<_> = lines.iter().flat_map(|line| line.steps.clone()).collect();
-    let account = has_figure.then(|| account.or_else(|| messages::select(context))).flatten();
-    let figure = account.map(|account| Figure::new(context, &account, &names, &steps));
+    let draw = |account: &Account<'_>| Figure::new(context, account, &names, &steps);
+    let figure =
+        has_figure.then(|| account.map(draw).or_else(|| messages::select(context).as_ref().map(draw))).flatten();
 
     let mut out = MarkdownWriter::default();
     out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));

@@ -24,14 +24,14 @@ pub const SCRIPTS: &[&str] = &[include_str!("page.js"), include_str!("moments.js
 pub(crate) fn html(context: &ReportContext<'_>) -> String {
     let page = Page { title: &headline::title(context), style: "", scripts: SCRIPTS, allows_forms: false };
     let account = context.account();
-    let lead = headline::lead(context, account.as_ref());
+    let lead = headline::lead(context, account);
     let timeline_position = match (&account, &lead) {
         (Some(_), _) => TimelinePosition::Collapsed,
         (None, Some(_)) => TimelinePosition::Top,
         (None, None) => TimelinePosition::Section,
     };
 
-    let header = header_html(context, account.as_ref(), lead.as_deref());
+    let header = header_html(context, account, lead.as_deref());
     let chapters = html! { @for chapter in outline::chapters(context, timeline_position) { (chapter_html(&chapter)) } };
     page.render(Some("report"), &header, &chapters)
 }
@@ -39,12 +39,12 @@ pub(crate) fn html(context: &ReportContext<'_>) -> String {
 /// Renders the figure of the account next to its cause, for another page.
 pub(crate) fn cause_html(context: &ReportContext<'_>) -> Option<Html> {
     let account = context.account()?;
-    let cause = summary::lines(context, Some(&account)).into_iter().find(|line| !line.steps.is_empty())?;
-    let sentences = SentenceStyle { names: ValueNames::new(context, &account), scope: LinkScope::default() };
+    let cause = summary::lines(context, Some(account)).into_iter().find(|line| !line.steps.is_empty())?;
+    let sentences = SentenceStyle { names: ValueNames::new(context, account), scope: LinkScope::default() };
 
     Some(html! {
         div.overview {
-            (account::render_with_caption(context, &account, &sentences.names, &cause.steps))
+            (account::render_with_caption(context, account, &sentences.names, &cause.steps))
             div { (sentences.line_html(&cause)) }
         }
     })

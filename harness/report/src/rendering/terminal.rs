@@ -39,7 +39,7 @@ pub(crate) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
     let verdict = writer.styled(&verdict_style(overall), overall.label());
     writer.buffer.replace_range(..overall.label().len(), &verdict);
     writer.write_heading(&headline::heading(context));
-    for line in summary::lines(context, context.account().as_ref()) {
+    for line in summary::lines(context, context.account()) {
         for (position, text) in line.plain_lines().iter().enumerate() {
             let label = if position == 0 { line.label } else { "" };
             writer.write_paragraph(text, &format!("{label:<9} "), "          ");

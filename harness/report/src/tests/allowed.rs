@@ -19,7 +19,7 @@ fn cause_of(name: &str) -> String {
     let report = Report { case, recording, results, replay: "", frequency: None };
 
     let context = ReportContext::new(&report);
-    assert!(account_oracle::check(&context, &context.account().unwrap()).unwrap().contains("responded"), "{name}");
+    assert!(account_oracle::check(&context, context.account().unwrap()).unwrap().contains("responded"), "{name}");
     report.cause().unwrap()
 }
 

@@ -28,7 +28,7 @@ fn the_cause_of_a_stale_cache_names_the_read_that_filled_it() {
         let (_, Trial { case, recording, results }) =
             GALLERY.iter().find(|(_, trial)| trial.case.system.name == system).unwrap();
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        let facts = context.account().unwrap().facts;
+        let facts = &context.account().unwrap().facts;
         let mut fills = facts
             .iter()
             .filter(|fact| matches!(&fact.kind, FactKind::Changed { value: Some(value), .. } if value.is_cached));
@@ -48,7 +48,7 @@ fn the_cause_of_a_refused_write_that_took_effect_names_its_duplicate() {
 fn every_account_in_the_gallery_matches_its_recording() {
     for (_, Trial { case, recording, results }) in &*GALLERY {
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+        super::statements::account_oracle::check(&context, context.account().unwrap()).unwrap();
     }
 }
 
@@ -57,7 +57,7 @@ fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames(
     let mut experiment_count = 0;
     for (_, Trial { case, recording, results }) in &*GALLERY {
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        let verdicts = account_experiment::check(&context, &context.account().unwrap()).unwrap();
+        let verdicts = account_experiment::check(&context, context.account().unwrap()).unwrap();
         // A job starts after any majority of the votes, several of which can arrive at one instant.
         let has_votes = case.plan.workload == "job";
         assert!(has_votes || !verdicts.contains(&account_experiment::Verdict::Substituted), "{}", context.run_label());
@@ -72,7 +72,7 @@ fn cause_of_whole_run(config: &Config, seed: u64) -> String {
         &Trial::run(Case::generate(seed, config, &Registry::builtin()).unwrap()).unwrap();
     let report = Report { case, recording, results, replay: "", frequency: None };
     let context = ReportContext::new(&report);
-    super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+    super::statements::account_oracle::check(&context, context.account().unwrap()).unwrap();
     report.cause().unwrap()
 }
 
@@ -137,7 +137,7 @@ fn a_fix_is_not_charged_for_the_writes_that_its_control_added() {
 fn an_account_has_both_messages_that_delivered_one_visit() {
     let Trial { case, recording, results } = &run_plan("counted-twice");
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-    let messages = context.account().unwrap().messages;
+    let messages = &context.account().unwrap().messages;
 
     let links = messages.iter().map(|message| [message.from, message.to].map(|host| host_name(&context, host)));
     let senders: Vec<&str> = links.filter(|[_, to]| *to == "n5").map(|[from, _]| from).collect();

@@ -22,7 +22,7 @@ fn cause_of(system: &str) -> String {
     let report = Report { case, recording, results, replay: "", frequency: None };
 
     let context = ReportContext::new(&report);
-    account_oracle::check(&context, &context.account().unwrap()).unwrap();
+    account_oracle::check(&context, context.account().unwrap()).unwrap();
     report.cause().unwrap()
 }
 

@@ -130,7 +130,9 @@ impl<'r> Lineage<'r> {
         let mut lineage = Lineage { has_only_gossip: causes.has_only_gossip, ..Lineage::default() };
         let mut frames = causes.messages_with_ids().peekable();
 
-        for trace in message_trace::trace_messages(context, |_, _| true) {
+        let traces = message_trace::trace_messages(context, |_, _| true);
+        lineage.messages.reserve_exact(traces.len() + causes.unsent_requests.len());
+        for trace in traces {
             let write = lineage.wrap(trace, Parents::default());
             while let Some((id, sent)) = frames.next_if(|(_, sent)| sent.log_index == write.log_index) {
                 let mut frame =

@@ -155,8 +155,8 @@ pub(crate) fn required_spans(context: &ReportContext<'_>, operations: &[&Operati
 
 /// Selects the operations to draw: the counterexample's operations, and then other operations on the same keys, up to
 /// the limits. Also returns the number of omitted operations.
-fn select_operations<'s, 'a>(
-    context: &'s ReportContext<'a>,
+fn select_operations<'s, 'a, 'r: 'a>(
+    context: &'s ReportContext<'r>,
     axis: &Axis,
     operations: &[&'s Operation<'a>],
     scope: &LinkScope,

@@ -167,7 +167,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         let legal_order = self.legal_order();
         blocks.extend(legal_order.as_ref().map(|order| Block::Note(explanation::describe_legal_order(order))));
         let account = (timeline_position == TimelinePosition::Collapsed).then(|| self.context.account()).flatten();
-        let names = account.map_or_default(|account| ValueNames::new(self.context, &account));
+        let names = account.map_or_default(|account| ValueNames::new(self.context, account));
         match (timeline_position, self.timeline(legal_order.as_ref(), &names, &[])) {
             (TimelinePosition::Section, Some(timeline)) => blocks.insert(0, timeline),
             (TimelinePosition::Collapsed, Some(timeline)) => {

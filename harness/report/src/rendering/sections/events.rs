@@ -331,12 +331,11 @@ fn related_messages<'r>(
     terms: &BTreeSet<String>,
     window: &RangeInclusive<Duration>,
 ) -> Vec<(TracedMessage<'r>, String)> {
-    let messages = trace_messages(context, |sent, _| window.contains(&sent)).into_iter();
-
     // If the hosts report no state, only the contents of a message can tell which write it carries.
     if !context.case.settings().has_known_design || context.recording.states.is_empty() {
         // A single character would match every message.
         let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
+        let messages = trace_messages(context, |_, sent_at| window.contains(&sent_at)).into_iter();
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
     }
 
@@ -346,8 +345,8 @@ fn related_messages<'r>(
         sent_messages.filter(|sent| is_own(sent.parents.operation)).map(|sent| sent.log_index).collect();
     log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
 
-    let related = messages.filter(|message| log_indexes.contains(&message.log_index));
-    related.map(|message| (message.clone(), message.text())).collect()
+    let related = trace_messages(context, |index, sent_at| log_indexes.contains(&index) && window.contains(&sent_at));
+    related.into_iter().map(|message| (message.clone(), message.text())).collect()
 }
 
 /// Returns the rows of the messages between nodes, noting which were delayed or lost. Identical messages sent to several

@@ -51,7 +51,7 @@ pub(crate) fn actions_section(context: &ReportContext<'_>) -> Option<Section> {
 }
 
 /// Returns the section that lists the requests, or `None` if no request mentions the offending row.
-pub(crate) fn statements_section(check: FailedCheck<'_>) -> Option<Section> {
+pub(crate) fn statements_section(check: FailedCheck<'_, '_>) -> Option<Section> {
     let mut statements = find_in_both_directions(check, &[]);
     // A service that keeps reading a list gets the row every time.
     let mut readers = BTreeSet::new();

@@ -28,7 +28,7 @@ const MAX_RECENT_WRITES: usize = 6;
 const MAX_CANDIDATES: usize = 100;
 
 /// Returns the steps of the `Cause` line.
-pub(crate) fn steps(check: FailedCheck<'_>) -> Vec<Step> {
+pub(crate) fn steps(check: FailedCheck<'_, '_>) -> Vec<Step> {
     let operations: Vec<_> = check.context.operations_at(&check.evidence.operations).collect();
     let statements = statements::find(check, &[]);
     let mut facts = disagreement::request_facts(check, &statements);
@@ -59,7 +59,7 @@ pub(crate) fn steps(check: FailedCheck<'_>) -> Vec<Step> {
 /// them is the operation with that index.
 fn concurrency_fact(
     operations: &[&Operation<'_>],
-    check: FailedCheck<'_>,
+    check: FailedCheck<'_, '_>,
     required_index: Option<u64>,
 ) -> Option<Fact> {
     let context = check.context;
@@ -97,7 +97,7 @@ fn concurrency_fact(
 }
 
 /// Names the writes that ran between the last successful evaluation of an `always` rule and its violation.
-fn writes_before_violation(check: FailedCheck<'_>) -> Option<Fact> {
+fn writes_before_violation(check: FailedCheck<'_, '_>) -> Option<Fact> {
     let context = check.context;
     let last_held_at = check.violation.last_held_at.filter(|_| check.record.kind == CheckKind::Always)?;
     let writes: Vec<String> = (context.operations.iter())
@@ -126,7 +126,7 @@ fn describe_operation(operation: &Operation<'_>) -> Fact {
 }
 
 /// Describes the effective faults before the violation. With many faults, only those near the operations are described.
-fn fault_facts(check: FailedCheck<'_>, operations: &[&Operation<'_>]) -> Vec<Fact> {
+fn fault_facts(check: FailedCheck<'_, '_>, operations: &[&Operation<'_>]) -> Vec<Fact> {
     let mut faults: Vec<_> = check.context.effective_faults(check.violation.at).collect();
     if faults.len() > MAX_FAULTS {
         let Some(first_operation) = operations.first() else { return Vec::new() };
@@ -148,7 +148,7 @@ fn is_same_request(first: &Statement<'_>, second: &Statement<'_>) -> bool {
 }
 
 /// Describes a request that reached the node of the check twice, which can explain a duplicate on that node.
-fn repeated_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+fn repeated_request(statements: &[Statement<'_>], check: FailedCheck<'_, '_>) -> Option<Fact> {
     let node = check.violation.observation.node.as_deref()?;
     let delivered: Vec<&Statement<'_>> =
         statements.iter().filter(|statement| statement.to == node && has_arrived(statement.outcome)).collect();
@@ -181,7 +181,7 @@ fn lost_request(statements: &[Statement<'_>]) -> Option<Fact> {
 }
 
 /// Describes the last response that gave the offending ID to a service which had not seen it, such as a worker.
-fn last_handover(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+fn last_handover(statements: &[Statement<'_>], check: FailedCheck<'_, '_>) -> Option<Fact> {
     let mut in_order: Vec<&Statement<'_>> = statements.iter().collect();
     in_order.sort_by_key(|statement| statement.returned_at.unwrap_or(statement.sent_at));
     let mut informed = std::collections::BTreeSet::new();
@@ -203,7 +203,7 @@ fn last_handover(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option
 }
 
 /// Describes the last request that mentions the offending ID, which shows how far the work got.
-fn last_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+fn last_request(statements: &[Statement<'_>], check: FailedCheck<'_, '_>) -> Option<Fact> {
     let Statement { sent_at, from, to, text, .. } = statements.last()?;
     let sentence = format!(
         "The last recorded request between services that mentions {} went from {from} to {to} at {}: {}.",

@@ -13,7 +13,7 @@ use crate::sentences::programs::Fact;
 /// `None` if there is no such write, or if the check failed in another way.
 pub(super) fn find_last_write<'o, 'h, 'c>(
     operations: &[&'o Operation<'h>],
-    check: FailedCheck<'c>,
+    check: FailedCheck<'c, '_>,
 ) -> Option<(&'o Operation<'h>, &'c str)> {
     let Mismatch::Disagreement { distinct_values, .. } = check.mismatch() else { return None };
     let values = || distinct_values.iter().flatten().filter(|value| **value != check.evidence.key);
@@ -24,7 +24,7 @@ pub(super) fn find_last_write<'o, 'h, 'c>(
 
 /// Describes the last request that gave each of the two queried nodes its own value. `all_statements` are the requests
 /// that mention the offending row.
-pub(super) fn request_facts(check: FailedCheck<'_>, all_statements: &[Statement<'_>]) -> Vec<Fact> {
+pub(super) fn request_facts(check: FailedCheck<'_, '_>, all_statements: &[Statement<'_>]) -> Vec<Fact> {
     let Mismatch::Disagreement { distinct_values, other_node, .. } = check.mismatch() else { return Vec::new() };
     let nodes = [check.violation.observation.node.as_deref(), other_node.as_deref()];
     let is_delivered_to =

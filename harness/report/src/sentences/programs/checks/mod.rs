@@ -33,23 +33,23 @@ pub(crate) struct Hop<'a> {
 
 /// A failed check, together with the evidence that reports it.
 #[derive(Clone, Copy)]
-pub(crate) struct FailedCheck<'a> {
-    pub(crate) context: &'a ReportContext<'a>,
+pub(crate) struct FailedCheck<'a, 'r> {
+    pub(crate) context: &'a ReportContext<'r>,
     record: &'a CheckRecord,
     violation: &'a CheckViolation,
     pub(crate) evidence: &'a Evidence,
 }
 
-impl<'a> FailedCheck<'a> {
+impl<'a, 'r> FailedCheck<'a, 'r> {
     /// Returns the failed check that `evidence` reports, or `None` if it reports another kind of finding.
-    pub(crate) fn from_evidence(context: &'a ReportContext<'a>, evidence: &Evidence) -> Option<FailedCheck<'a>> {
+    pub(crate) fn from_evidence(context: &'a ReportContext<'r>, evidence: &Evidence) -> Option<FailedCheck<'a, 'r>> {
         let (checker, evidence) = context.results.evidence().find(|(_, candidate)| *candidate == evidence)?;
         let (record, violation) = find_violation(context.recording, checker, evidence)?;
         Some(FailedCheck { context, record, violation, evidence })
     }
 
     /// Returns the finding that the report describes in full, if that finding is a failed check.
-    pub(crate) fn first(context: &'a ReportContext<'a>) -> Option<FailedCheck<'a>> {
+    pub(crate) fn first(context: &'a ReportContext<'r>) -> Option<FailedCheck<'a, 'r>> {
         FailedCheck::from_evidence(context, context.counterexample()?.1)
     }
 

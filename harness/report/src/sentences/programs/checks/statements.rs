@@ -51,20 +51,20 @@ struct Exchange<'m, 'a> {
 
 /// Returns the requests up to the violation that mention the offending row, in the order in which they were sent.
 /// Unless `values` is empty, a request must also mention one of them.
-pub(super) fn find<'a>(check: FailedCheck<'a>, values: &[String]) -> Vec<Statement<'a>> {
+pub(super) fn find<'a>(check: FailedCheck<'a, '_>, values: &[String]) -> Vec<Statement<'a>> {
     let mut statements = find_in_both_directions(check, values);
     statements.retain(|statement| statement.returned_at.is_none());
     statements
 }
 
 /// Like [`find`], but also returns the requests whose response mentions the row.
-pub(crate) fn find_in_both_directions<'a>(check: FailedCheck<'a>, values: &[String]) -> Vec<Statement<'a>> {
+pub(crate) fn find_in_both_directions<'a>(check: FailedCheck<'a, '_>, values: &[String]) -> Vec<Statement<'a>> {
     // A single character would match every message.
     if check.evidence.key.len() < 2 {
         return Vec::new();
     }
     let terms = SearchTerms::new([&check.evidence.key]);
-    let messages = message_trace::trace_messages(check.context, |sent_at, _| sent_at <= check.violation.at);
+    let messages = message_trace::trace_messages(check.context, |_, sent_at| sent_at <= check.violation.at);
     let mut exchanges = group_exchanges(&messages);
     let value_terms = (!values.is_empty()).then(|| SearchTerms::new(values));
     let mentions_row = |packets: &[&TracedMessage<'_>]| {
