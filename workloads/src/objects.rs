@@ -120,19 +120,22 @@ pub(crate) fn generate_keyed_ops(
     key_distribution.generate(rng, shape, |rng, key_index, op_count| make_op(rng, &format!("k{key_index}"), op_count))
 }
 
-/// Generates the operations of [`registers_with_cas`] with the given key distribution. Each compare-and-set expects the
-/// value of the previous write in planned order.
+/// Generates the operations of [`registers_with_cas`] with the given key distribution.
+///
+/// Most compare-and-sets expect the value of the previous write in planned order. The others expect the value before that, so
+/// that a server must reject some even if no requests race.
 pub fn generate_cas_ops(rng: &mut ChaCha8Rng, shape: &WorkloadShape, key_distribution: KeyDistribution) -> Vec<Script> {
-    let mut last_written_values: BTreeMap<String, usize> = BTreeMap::new();
+    let mut written_values: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     generate_keyed_ops(rng, shape, key_distribution, |rng, key, new_value| {
-        let random_percent = rng.random_range(0..100);
-        if random_percent < 50 {
-            return Op::on(key, "read", &[]);
-        }
-        match last_written_values.insert(key.to_owned(), new_value) {
-            Some(old_value) if random_percent < 70 => Op::new("cas", [old_value, new_value]).with_key(key),
-            _ => Op::new("write", [new_value]).with_key(key),
-        }
+        let values = written_values.entry(key.to_owned()).or_default();
+        let op = match (rng.random_range(0..100), &values[..]) {
+            (0..50, _) => return Op::on(key, "read", &[]),
+            (50..70, &[.., current_value]) => Op::new("cas", [current_value, new_value]),
+            (70..77, &[.., outdated_value, _]) => return Op::new("cas", [outdated_value, new_value]).with_key(key),
+            _ => Op::new("write", [new_value]),
+        };
+        values.push(new_value);
+        op.with_key(key)
     })
 }
 
@@ -184,18 +187,19 @@ mod tests {
     }
 
     #[test]
-    fn cas_expects_the_previous_write() {
-        let mut last_written_values = BTreeMap::new();
-        let mut cas_count = 0;
+    fn a_cas_usually_expects_the_current_value_and_sometimes_an_outdated_one() {
+        let mut current_values = BTreeMap::new();
+        let (mut matches, mut mismatches) = (0, 0);
         for op in
             generate_operations(&registers_with_cas(unused_client_factory)).into_iter().filter(|op| op.f != "read")
         {
-            let previous_value = last_written_values.insert(op.key.clone(), written_value(&op));
-            if op.f == "cas" {
-                cas_count += 1;
-                assert_eq!(previous_value, Some(op.number(0)));
+            if op.f == "cas" && current_values.get(&op.key) != Some(&op.number(0)) {
+                mismatches += 1;
+                continue;
             }
+            matches += usize::from(op.f == "cas");
+            current_values.insert(op.key.clone(), written_value(&op));
         }
-        assert!(cas_count > 20, "{cas_count} compare-and-sets");
+        assert!(matches > 20 && (5..matches).contains(&mismatches), "{matches} and {mismatches} compare-and-sets");
     }
 }

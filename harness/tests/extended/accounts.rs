@@ -59,8 +59,8 @@ fn check_failure(Trial { case, recording, results }: &Trial) -> Result<(Vec<&'st
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
     let figure = Report { case, recording, results, replay: "", frequency: None }.cause_figure();
     assert!(figure.is_some_and(|figure| figure.into_string().contains("<rect")));
-    let kinds = account_oracle::check(&context, &account)?.into_iter().collect();
-    Ok((kinds, account_experiment::check(&context, &account)?))
+    let kinds = account_oracle::check(&context, account)?.into_iter().collect();
+    Ok((kinds, account_experiment::check(&context, account)?))
 }
 
 #[test]

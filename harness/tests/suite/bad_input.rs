@@ -205,3 +205,17 @@ fn fails_if_stdout_cannot_be_written() {
         assert!(stderr.contains("cannot write to standard output"), "{stderr}");
     }
 }
+
+/// Each command would otherwise do much of its work before it reached the oversized run.
+#[test]
+fn a_size_above_the_limits_is_a_usage_error_before_any_work() {
+    let dir = tempfile::tempdir().unwrap();
+    for (arguments, limit) in [
+        ("compare redis --duration 25h", "86400000"),
+        ("matrix raft --nodes 129", "1 to 128"),
+        ("bench --nodes 3,129 --runs 100000", "1 to 128"),
+    ] {
+        let output = run_expecting_exit(64, netsplit().args(arguments.split(' ')).current_dir(&dir));
+        assert!(output.stderr.contains(limit), "{arguments}: {}", output.stderr);
+    }
+}

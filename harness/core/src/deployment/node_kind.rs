@@ -5,6 +5,7 @@ use std::time::Duration;
 use netsplit_checker::Checker;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::Level;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 
 use super::{MessageProtocol, NodeSettings, Server};
@@ -33,6 +34,11 @@ pub trait NodeKind {
     /// Adapts `timing` to a network with the given timeout scale. By default, the configured times stay as they are.
     fn scale_timing(&self, timing: Timing, _timeout_scale: u32) -> Timing {
         timing
+    }
+
+    /// Returns the least settle time for a run that is checked against a weaker `model` than the nodes guarantee.
+    fn settle_time_for(&self, _model: Level) -> Option<Duration> {
+        None
     }
 
     /// Generates the script of operations for each client.

@@ -74,6 +74,9 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let nemesis = generator.nemesis_names();
     let mut timing = generator.timing(&latencies, &phases);
     timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
+    if let Some(time) = model.and_then(|model| registry.node_kind().settle_time_for(model.level()?)) {
+        timing.settle_time = timing.settle_time.max(time);
+    }
 
     let request = FaultRequest { seed, config, system: variant.system, cluster, registry, nemeses: requested.clone() };
     planner(registry).fix_latencies(&request, &timing, &mut latencies);

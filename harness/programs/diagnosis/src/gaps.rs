@@ -27,7 +27,8 @@ pub(super) fn find_lost_communication(recording: &Recording) -> Option<Detection
 
 /// Returns a doubt if a power loss was milder than it could have been.
 pub(super) fn find_weakened_fault(recording: &Recording) -> Option<Detection> {
-    let gap = recording.contents.annotations.gaps.iter().find(|gap| gap.kind == GapKind::UntrackedMapping)?;
+    let mut gaps = recording.contents.annotations.gaps.iter();
+    let gap = gaps.find(|gap| matches!(gap.kind, GapKind::UntrackedMapping | GapKind::DurableSharedEntry))?;
     Some(Detection::Doubt(describe(gap)))
 }
 
@@ -62,6 +63,10 @@ fn describe(Gap { node, kind, subject, .. }: &Gap) -> String {
         GapKind::UntrackedMapping => format!(
             "a power loss on {node} could not discard the unsynced writes to {subject}, because `mprotect` made its \
              mapping writable. Map the file with `PROT_WRITE`"
+        ),
+        GapKind::DurableSharedEntry => format!(
+            "a power loss on {node} could not undo the unsynced directory entry {subject}, because it is in a shared \
+             volume. Sync the directory after the change, or give the node a volume of its own"
         ),
         GapKind::OutsideHost => {
             format!(

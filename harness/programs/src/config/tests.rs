@@ -164,9 +164,26 @@ fn both_spellings_of_a_key_give_the_same_config_and_the_same_json() {
 
 #[test]
 fn replicas_that_may_lag_get_time_to_converge() {
-    for (keys, seconds) in [("", 1), ("promises = 'eventual'", 30), ("promises = 'eventual'\nsettle_time = '2s'", 2)] {
+    for (keys, seconds) in [
+        ("", 1),
+        ("promises = 'eventual'", 30),
+        ("promises = 'causal'", 30),
+        ("promises = 'eventual'\nsettle_time = '2s'", 2),
+    ] {
         let config = parse_cluster(&format!("command = 'a'\n{keys}\n[set]\nadd.put = '/{{value}}'\nread.get = '/'"));
         assert_eq!(config.quiet.as_secs(), seconds, "{keys}");
+    }
+}
+
+#[test]
+fn a_weaker_model_gives_replicas_time_to_converge() {
+    let cluster = parse_cluster("command = 'a'\n[set]\nadd.put = '/{value}'\nread.get = '/'");
+    let registry = Registry::builtin().with_cluster(&cluster);
+    let defaults = Config::for_first_system(&registry).unwrap();
+    for (model, settle_ms) in [("", 1000), ("@durable", 1000), ("@eventual", 30_000)] {
+        let config =
+            Config { system: format!("{}{model}", defaults.system), nemesis: "none".into(), ..defaults.clone() };
+        assert_eq!(Case::generate(0, &config, &registry).unwrap().quiet_ms, settle_ms, "{model}");
     }
 }
 

@@ -107,7 +107,7 @@ impl Checker for IsolationChecker {
         match judge(&format!("{}/{}", self.name, self.level), None, history, Options::default()) {
             // A store that forgets every write keeps the weakest levels.
             Ok(result) if result.verdict == Verdict::VALID && !has_read_of_write(history) => {
-                Verdict::vacuous("no read returned a written value")
+                Verdict::vacuous("no transaction read the write of another")
             }
             Ok(result) => result.verdict,
             Err(error) => Verdict::Unknown(Cause::Undecided(error.to_string())),
@@ -115,8 +115,13 @@ impl Checker for IsolationChecker {
     }
 }
 
+/// Returns whether a transaction read the write of another transaction.
 fn has_read_of_write(history: &History) -> bool {
-    let responses = history.client_events().filter(|event| event.kind == Kind::Ok);
-    let mut reads = responses.flat_map(|event| transaction_steps(event.value, "r"));
-    reads.any(|(_, value)| value.as_list().map_or(!value.is_nil(), |elements| !elements.is_empty()))
+    history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| {
+        let own_writes = || transaction_steps(event.value, "w").chain(transaction_steps(event.value, "append"));
+        transaction_steps(event.value, "r").any(|(key, result)| {
+            let values = result.as_list().unwrap_or(std::slice::from_ref(result));
+            values.iter().any(|value| !value.is_nil() && own_writes().all(|write| write != (key, value)))
+        })
+    })
 }

@@ -8,13 +8,14 @@ use netsplit_core::deployment::{
 use netsplit_core::plan::case::Case;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::Level;
 use netsplit_workloads::link_api::LINK_API;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
 use crate::application::actions::{self, ACTIONS, links};
 use crate::config::NO_REPLAY_REASON;
 use crate::config_types::{Links, ProgramCluster, ProgramsNotAllowedError, RecoverySettings, TEST_COMMANDS_WORKLOAD};
-use crate::node_kinds::InstalledPrograms;
+use crate::node_kinds::{InstalledPrograms, convergence_time};
 use crate::view::{ClusterView, RunContext};
 
 /// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
@@ -97,6 +98,11 @@ impl NodeKind for ClusterView<'_> {
             client_link_ms: None,
             node_link_ms: None,
         }
+    }
+
+    fn settle_time_for(&self, model: Level) -> Option<Duration> {
+        // The settle time of the config already suits its own guarantee.
+        convergence_time(self, model).filter(|_| convergence_time(self, self.promises.level()).is_none())
     }
 
     fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {

@@ -102,8 +102,8 @@ fn statements_about_time_and_node_state_match_the_recording() {
         let (context, markdown) = (ReportContext::new(&report), report.markdown());
         println!("checking {}", context.run_label());
         let account = context.account().expect("the nodes report their state");
-        checked_kinds.extend(account_oracle::check(&context, &account).unwrap());
-        let names = ValueNames::new(&context, &account);
+        checked_kinds.extend(account_oracle::check(&context, account).unwrap());
+        let names = ValueNames::new(&context, account);
         let with_values = names.all().iter().fold(markdown.clone(), |text, named| {
             let value = format!("\"{}\"", crate::formatting::strip_url_hosts(&named.value));
             text.replace(&format!("**{}**", named.name), &crate::escaped_for_markdown(&value))

@@ -23,6 +23,8 @@ def add(item):
         raise ValueError("a bug")
     elif mode.startswith("files"):
         open(f"{path}.{item}", "w").close()
+        if mode == "files-renamed":
+            os.rename(f"{path}.{item}", f"/data/renamed.{item}")
         if mode == "files-synced":
             os.fsync(os.open("/data", os.O_RDONLY))
         return

@@ -29,6 +29,7 @@ fn a_power_loss_discards_the_unsynced_writes_to_a_shared_volume() {
 fn a_power_loss_removes_the_unsynced_new_files_of_a_shared_volume() {
     project("files", "worker").with_fault(POWER_LOSS).run(1);
     project("files-synced", "worker").with_fault(POWER_LOSS).run(0);
+    project("files-renamed", "worker").with_fault(POWER_LOSS).run(2).assert_output_contains("unsynced directory entry");
 }
 
 #[test]

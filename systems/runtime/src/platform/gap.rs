@@ -24,6 +24,8 @@ pub enum GapKind {
     UnsharedFile,
     /// A power loss kept the writes to a mapping that `mprotect` had made writable.
     UntrackedMapping,
+    /// A power loss kept an unsynced rename or a new directory in a shared volume.
+    DurableSharedEntry,
     /// The program looked up or connected to a host outside the cluster.
     OutsideHost,
 }

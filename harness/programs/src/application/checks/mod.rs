@@ -38,11 +38,11 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use netsplit_diagnosis::records::checks::{Inconclusive, Mismatch, Observation};
-use netsplit_runtime::system::Level;
 use tokio::sync::Mutex;
 use toml::de::DeTable;
 
 use crate::config_types::{DELAYED_WORK_TIME, ProgramCluster};
+use crate::node_kinds::convergence_time;
 use crate::requests::{Sender, ServiceClient, ServiceDirectory};
 use context::CheckContext;
 pub(crate) use deletes::looks_like_deletion;
@@ -134,27 +134,22 @@ fn no_data(reason: String) -> Inconclusive {
     Inconclusive::NoData { reason, redis_keys: Vec::new() }
 }
 
-/// The default of `settle_time` for replicas that may lag. It covers several rounds of slow gossip, and is shorter than most
-/// lifetimes of data.
-const CONVERGENCE_TIME: Duration = Duration::from_secs(30);
-
 /// Returns an observation that concerns no particular node, key or row.
 fn bare_observation(query: String, mismatch: Mismatch) -> Observation {
     Observation { query, node: None, key: None, mismatch, identifiers: Vec::new() }
 }
 
 /// Makes the run wait for delayed work if the config has rules, and for replicas that may lag, unless the config file
-/// `document` sets `settle_time`. An application waits for its replicas in the recovery checks.
+/// `document` sets `settle_time`.
 pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_>) {
     if cluster.real_time || document.contains_key("settle_time") || document.contains_key("quiet") {
         return;
     }
 
-    let may_lag = matches!(cluster.promises.level(), Level::Eventual | Level::Timeline);
     if !cluster.application.always.is_empty() || !cluster.application.eventually.is_empty() {
         cluster.quiet = DELAYED_WORK_TIME;
-    } else if may_lag && cluster.application.recovery.is_none() {
-        cluster.quiet = CONVERGENCE_TIME;
+    } else if let Some(time) = convergence_time(cluster, cluster.promises.level()) {
+        cluster.quiet = time;
     }
 }
 

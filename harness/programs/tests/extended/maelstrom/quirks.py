@@ -57,9 +57,9 @@ def handle(request: Body) -> Body | None:
             return access_register(request)
         case "read":
             return {} if quirk == "omit-empty" and not elements else {"messages": elements or None}
-        case "txn" if quirk == "forgetful":
-            return {"txn": [[f, key, value or 0] for f, key, value in request["txn"]]}
         case "txn":
+            if quirk == "forgetful":
+                registers.clear()
             for step in request["txn"]:
                 if step[0] == "w":
                     registers[step[1]] = step[2]

@@ -63,7 +63,7 @@ fn a_store_that_forgets_every_write_does_not_pass_a_weak_level() {
     let options = case.plan.cluster.as_mut().and_then(|cluster| cluster.maelstrom.as_mut()).unwrap();
     options.consistency_models = vec!["read-committed".into()];
     let case = case.with_plan(case.plan.clone()).unwrap();
-    assert_eq!(outcome(case), "inconclusive: rw-register: no read returned a written value");
+    assert_eq!(outcome(case), "inconclusive: rw-register: no transaction read the write of another");
 }
 
 #[test]

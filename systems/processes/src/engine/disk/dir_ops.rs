@@ -202,6 +202,10 @@ impl Engine {
             }
         };
         node.disk.inodes.record_modified(location.entry_name.dir_inode, wall_time);
+        let is_rename = matches!(kind, ChangeKind::Renamed { .. } | ChangeKind::Exchanged { .. });
+        if location.is_shared && (is_rename || matches!(call.number, S::mkdir | S::mkdirat)) {
+            node.disk.unsynced_shared_entry = Some((now, location.entry_name.name.clone()));
+        }
         if let Some(volume) = location.volume {
             node.disk.journal.add(DirChange {
                 entry: location.entry_name,

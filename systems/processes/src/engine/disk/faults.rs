@@ -22,6 +22,7 @@ impl Engine {
         for path in std::mem::take(&mut self.nodes[node.0].disk.untracked_mappings) {
             self.record_gap(node, GapKind::UntrackedMapping, path.display().to_string());
         }
+        self.record_durable_shared_entry(node);
         self.hand_over_open_shared_files(node)?;
         self.sockets.power_off_node(node);
         let now = self.time.now();

@@ -29,6 +29,7 @@ mod tests;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -54,6 +55,8 @@ pub(crate) struct Disk {
     writeback_period: u64,
     /// The visible paths of the files whose mapped writes a power loss cannot undo.
     untracked_mappings: BTreeSet<PathBuf>,
+    /// The time and the name of the last unsynced rename or new directory in a shared volume, which a power loss cannot undo.
+    unsynced_shared_entry: Option<(Duration, OsString)>,
     pub(crate) journal: DirJournal,
     /// The inodes that programs watch for changes. The engine must not keep a hidden link to these files, so that
     /// deleting one really removes its last link.

@@ -2,7 +2,8 @@
 //!
 //! The state of such a file belongs to one disk at a time: that of the node that last wrote or synced the file. A power
 //! loss of that node rolls the file back, unless a running node has the file open and so holds its data in memory.
-//! It removes the file if neither the file nor a directory was synced since its creation. Renames and removals are durable.
+//! It removes the file if neither the file nor a directory was synced since its creation. Other changes of directories are durable,
+//! so an unsynced rename or new directory is a [gap](crate::Gap).
 
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
@@ -10,11 +11,12 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use super::Disk;
+use super::content::WRITEBACK_DELAY;
 use super::faults::list_files_recursively;
 use super::mmap::parse_shared_mapping;
 use crate::engine::vfs::MountKind;
 use crate::engine::{Engine, Node};
-use crate::{Error, NodeId};
+use crate::{Error, GapKind, NodeId};
 
 impl Engine {
     /// Returns the disk of a node that is about to write or sync the file `inode`.
@@ -38,6 +40,23 @@ impl Engine {
         let files = self.nodes.iter_mut().flat_map(|node| &mut node.disk.files);
         for (_, content) in files.filter(|(inode, _)| is_selected(**inode)) {
             content.created_at = None;
+        }
+    }
+
+    /// Makes all changes of the shared directories durable.
+    pub(super) fn sync_shared_directories(&mut self) {
+        self.commit_shared_creations(|_| true);
+        for node in &mut self.nodes {
+            node.disk.unsynced_shared_entry = None;
+        }
+    }
+
+    /// Records a gap if a power loss of `node` should be able to undo a change of a shared directory.
+    pub(super) fn record_durable_shared_entry(&mut self, node: NodeId) {
+        if let Some((time, name)) = self.nodes[node.0].disk.unsynced_shared_entry.take()
+            && self.time.now().saturating_sub(time) <= WRITEBACK_DELAY
+        {
+            self.record_gap(node, GapKind::DurableSharedEntry, name.display().to_string());
         }
     }
 

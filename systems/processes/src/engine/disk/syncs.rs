@@ -90,7 +90,7 @@ impl Engine {
             let volume = node.volume_index(&real_path);
             node.disk.journal.commit(|change| Some(change.volume) == volume);
             if node.is_in_shared_volume(&real_path) {
-                self.commit_shared_creations(|_| true);
+                self.sync_shared_directories();
             }
             return Ok(());
         }
@@ -118,6 +118,7 @@ impl Engine {
             self.take_over_shared_file(node, metadata.ino());
         }
         let node = &mut self.nodes[node.0];
+        node.disk.unsynced_shared_entry = None;
         node.disk.files.values_mut().for_each(DurableContent::mark_writes_synced);
         node.disk.files.retain(|_, content| !content.can_stop_tracking());
         node.disk.journal.commit(|_| true);
