@@ -203,7 +203,7 @@ mod tests {
         let values = [
             ("DEBUG", "1"),
             ("DB_PASSWORD", "pw1"),
-            ("PHRASE", "it's a secret"),
+            ("MOTTO", "it's a secret"),
             ("EMPTY", ""),
             ("ARGS", "-x 'a-long-word'"),
         ];
@@ -212,7 +212,7 @@ mod tests {
         let service = &stored.application.services["db"];
         assert_eq!(service.command, ["server", "--hz", "1", "<from DB_PASSWORD>", "<from ARGS>"]);
         assert_eq!(service.environment.values().collect::<Vec<_>>(), ["<from DEBUG>", "8001", "<from DB_PASSWORD>"]);
-        assert_eq!(stored.missing_external_values(), ["ARGS", "DB_PASSWORD", "DEBUG", "PHRASE"].into());
+        assert_eq!(stored.missing_external_values(), ["ARGS", "DB_PASSWORD", "DEBUG", "MOTTO"].into());
         assert_eq!(cluster.external_checksums().values().map(String::len).collect::<Vec<_>>(), [4; 3]);
         assert!(cluster.missing_external_values().is_empty());
     }

@@ -21,7 +21,7 @@ use netsplit_diagnosis::records::crashes::format_log_section;
 use netsplit_processes::Engine;
 use netsplit_runtime::annotations::crashes::ProgramCrash;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::system::{Level, System};
+use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 use crate::config;
@@ -113,12 +113,4 @@ impl ProgramSupport for ProgramSupportImpl {
     ) -> Box<dyn NumberReader> {
         Box::new(RequestNumberReader { requester: Requester::new(net, cluster.port, request_timeout), node, request })
     }
-}
-
-/// Returns the default time for replicas to converge, if `level` lets them lag.
-///
-/// The time covers several rounds of slow gossip, and is shorter than most lifetimes of data.
-pub(crate) fn convergence_time(cluster: &ProgramCluster, level: Level) -> Option<Duration> {
-    let may_lag = !matches!(level, Level::Linearizable | Level::Serializable);
-    (may_lag && !cluster.real_time).then_some(Duration::from_secs(30))
 }

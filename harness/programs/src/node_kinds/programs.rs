@@ -13,9 +13,10 @@ use netsplit_workloads::link_api::LINK_API;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
 use crate::application::actions::{self, ACTIONS, links};
+use crate::application::checks::convergence_time;
 use crate::config::NO_REPLAY_REASON;
 use crate::config_types::{Links, ProgramCluster, ProgramsNotAllowedError, RecoverySettings, TEST_COMMANDS_WORKLOAD};
-use crate::node_kinds::{InstalledPrograms, convergence_time};
+use crate::node_kinds::InstalledPrograms;
 use crate::view::{ClusterView, RunContext};
 
 /// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can

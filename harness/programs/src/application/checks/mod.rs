@@ -38,11 +38,11 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use netsplit_diagnosis::records::checks::{Inconclusive, Mismatch, Observation};
+use netsplit_runtime::system::Level;
 use tokio::sync::Mutex;
 use toml::de::DeTable;
 
 use crate::config_types::{DELAYED_WORK_TIME, ProgramCluster};
-use crate::node_kinds::convergence_time;
 use crate::requests::{Sender, ServiceClient, ServiceDirectory};
 use context::CheckContext;
 pub(crate) use deletes::looks_like_deletion;
@@ -151,6 +151,14 @@ pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_
     } else if let Some(time) = convergence_time(cluster, cluster.promises.level()) {
         cluster.quiet = time;
     }
+}
+
+/// Returns the default time for replicas to converge, if `level` lets them lag.
+///
+/// The time covers several rounds of slow gossip, and is shorter than most lifetimes of data.
+pub(crate) fn convergence_time(cluster: &ProgramCluster, level: Level) -> Option<Duration> {
+    let may_lag = !matches!(level, Level::Linearizable | Level::Serializable);
+    (may_lag && !cluster.real_time).then_some(Duration::from_secs(30))
 }
 
 /// Evaluates the checks of a run until they are decided. Returns an error if a check is misconfigured.
