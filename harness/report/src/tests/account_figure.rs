@@ -30,7 +30,7 @@ fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
         assert!(!steps.contains("&quot;…/"), "{name} has a value without a name: {steps}");
 
         let has_partition =
-            trial.case.schedule.iter().any(|step| ["partition", "flapping"].contains(&step.fault.family()));
+            trial.case.schedule.iter().any(|step| ["partition", "one-way", "flapping"].contains(&step.fault.family()));
         assert!(has_partition || !figure.contains("class=\"cut\""), "{name}");
         assert!(!steps.contains("stopped by the partition") || figure.contains("class=\"cut\""), "{name}");
     }
