@@ -3,7 +3,7 @@
 
 pub(super) mod untested;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::{History, Kind};
@@ -108,6 +108,7 @@ impl StepContext<'_> {
             FaultClass::Partition => {
                 let is_blocked = |from: &str, to: &str| fault.blocks(&self.impact.hosts, from, to);
                 add_count("messages blocked", self.count_sent(|_| true, is_blocked));
+                add_count("messages blocked", self.count_intercepted(is_blocked));
                 // Traffic on turmoil's own sockets is not recorded, so count the client requests to partitioned nodes
                 // instead.
                 if self.recording.record.messages.is_empty() {
@@ -181,6 +182,33 @@ impl StepContext<'_> {
                 .filter(|message| message.what.is_departure() && message_filter(message))
                 .filter(|message| link_matches[usize::from(message.from)][usize::from(message.to)])
                 .count() as u64;
+        }
+        count
+    }
+
+    /// Counts the messages that were still on a matching link when the fault became active, and whose connection then
+    /// delivered nothing while it lasted.
+    fn count_intercepted(&self, link_filter: impl Fn(&str, &str) -> bool) -> u64 {
+        let MessageLog { hosts, messages } = &self.recording.record;
+        let index_at = |ms: u64| messages.partition_point(|message| message.time_ns < ms * 1_000_000);
+        let connection_of = |message: &Message| (message.from, message.to, message.port, message.dialled);
+        let max_latency_ms = self.plan.latencies.iter().map(|link| link.ms).fold(self.plan.tick_ms, u64::max);
+
+        let mut count = 0;
+        for (from_ms, to_ms) in self.step.active_intervals(self.plan.length_ms) {
+            let later_messages = &messages[index_at(from_ms)..index_at(to_ms)];
+            let deliveries = later_messages.iter().filter(|message| message.what == MessageEvent::Deliver);
+            let live_connections: BTreeSet<_> = deliveries.map(connection_of).collect();
+
+            let is_intercepted = |message: &&Message| {
+                let (from, to) = (&*hosts[usize::from(message.from)], &*hosts[usize::from(message.to)]);
+                message.what == MessageEvent::Send
+                    && link_filter(from, to)
+                    && message.time() + self.plan.min_latency(from, to) > Duration::from_millis(from_ms)
+                    && !live_connections.contains(&connection_of(message))
+            };
+            let recent_messages = &messages[index_at(from_ms.saturating_sub(max_latency_ms))..index_at(from_ms)];
+            count += recent_messages.iter().filter(is_intercepted).count() as u64;
         }
         count
     }

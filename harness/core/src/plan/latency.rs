@@ -77,6 +77,13 @@ pub(super) fn scale_for_timeout(request_timeout: Duration, links: &[Latency]) ->
 }
 
 impl Plan {
+    /// Returns the lowest one-way latency between two hosts.
+    pub fn min_latency(&self, from: &str, to: &str) -> Duration {
+        let connects_hosts = |a: &str, b: &str| (a, b) == (from, to) || (a, b) == (to, from);
+        let links = self.latencies.iter().filter(|link| connects_hosts(&link.a, &link.b));
+        Duration::from_millis(links.map(|link| link.ms).min().unwrap_or(self.tick_ms))
+    }
+
     /// Returns the latencies of each link that has more than one.
     #[doc(hidden)]
     pub fn varying_links(&self) -> BTreeMap<(&str, &str), Vec<u64>> {

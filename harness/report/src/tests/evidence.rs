@@ -6,7 +6,6 @@ use netsplit_core::settings::VariantSettings;
 
 use super::shared_runs::{GALLERY_REPORTS, GalleryReport};
 use crate::Report;
-use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -37,12 +36,8 @@ fn a_summary_blames_only_what_the_run_needs() {
 fn every_control_of_the_gallery_could_have_shown_its_anomaly() {
     for GalleryReport { trial, setting_control, .. } in &*GALLERY_REPORTS {
         let Some(control) = setting_control else { continue };
-        let results = Trial::run(control.clone()).unwrap().results;
-
-        // A lack of evidence that the failing run shares did not hide the anomaly there.
-        let shares_reason = results.vacuous.is_some() && results.vacuous == trial.results.vacuous;
-        let expected = if shares_reason { Overall::Vacuous } else { Overall::Valid };
-        assert_eq!(results.overall, expected, "{} on {}", trial.case.system.name, control.system.name);
+        let overall = Trial::run(control.clone()).unwrap().results.overall;
+        assert_eq!(overall, crate::judge::Overall::Valid, "{} on {}", trial.case.system.name, control.system.name);
     }
 }
 
