@@ -80,8 +80,8 @@ pub(super) fn visible_messages<'a>(
     start_ms: u64,
     end_ms: u64,
 ) -> Vec<TracedMessage<'a>> {
-    let mut all_traces = message_trace::trace_messages(context, |_, _| true);
-    all_traces.retain(|trace| !trace.is_connection_attempt());
+    let traces = message_trace::trace_messages(context, |_, _| true);
+    let all_traces: Vec<_> = traces.filter(|trace| !trace.is_connection_attempt()).collect();
     let find_reply = |request: &TracedMessage<'_>| {
         let arrival_time = request.arrival_time().filter(|_| !request.text().starts_with('→'))?;
         all_traces.iter().position(|trace| {

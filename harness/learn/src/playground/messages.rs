@@ -24,7 +24,8 @@ pub(super) struct Message {
 
 /// Returns the messages that were sent in `period_ms`.
 pub(super) fn collect(context: &ReportContext<'_>, values: &Values, period_ms: &Range<u64>) -> Vec<Message> {
-    let traces = message_trace::trace_messages(context, |_, sent_at| period_ms.contains(&to_millis(sent_at)));
+    let traces: Vec<_> =
+        message_trace::trace_messages(context, |_, sent_at| period_ms.contains(&to_millis(sent_at))).collect();
     let mut messages = Vec::new();
     let mut routine_by_link = BTreeMap::new();
 

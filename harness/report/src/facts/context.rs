@@ -2,6 +2,7 @@
 
 use std::cell::OnceCell;
 use std::path::Path;
+use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
@@ -15,6 +16,7 @@ use netsplit_runtime::annotations::{Annotations, ProtocolEvent};
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::causes::Parents;
 
+use super::account::lineage::Lineage;
 use super::account::operations::written_value;
 use super::account::{Account, Miss};
 use super::attribution::Attribution;
@@ -57,6 +59,7 @@ pub struct ReportContext<'a> {
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
     account: OnceCell<Option<Account<'a>>>,
+    lineage: OnceCell<Rc<Lineage<'a>>>,
     inferred_config: OnceCell<Option<Config>>,
 }
 
@@ -83,6 +86,7 @@ impl<'a> ReportContext<'a> {
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
             account: OnceCell::new(),
+            lineage: OnceCell::new(),
             inferred_config: OnceCell::new(),
         }
     }
@@ -118,6 +122,11 @@ impl<'a> ReportContext<'a> {
     #[doc(hidden)]
     pub fn account(&self) -> Option<&Account<'a>> {
         self.account.get_or_init(|| Account::new(self)).as_ref()
+    }
+
+    /// Returns all messages of the run with their parents.
+    pub(crate) fn lineage(&self) -> Rc<Lineage<'a>> {
+        Rc::clone(self.lineage.get_or_init(|| Rc::new(Lineage::new(self))))
     }
 
     /// Returns how a write was missed, if `evidence` is the counterexample and has an account of that.

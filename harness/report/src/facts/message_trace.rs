@@ -1,9 +1,6 @@
 //! Reconstructs the messages of a run: when each message was sent, and when it arrived or why it did not.
-//!
-//! The network log records only the bytes that were sent and the bytes that were delivered. A connection preserves byte
-//! order, so a message has arrived once all bytes up to its end have been delivered.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
@@ -11,11 +8,12 @@ use netsplit_core::text::format_count;
 use netsplit_diagnosis::protocol_decoders::ConnectionDecoders;
 use netsplit_nemesis::Step;
 use netsplit_runtime::causes::UnsentRequest;
-use netsplit_runtime::net::message_log::{Message, MessageEvent};
+use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::net::message_text;
 use netsplit_runtime::platform::tcp_timers::MIN_RTO;
 
 use super::context::ReportContext;
+use super::deliveries::Deliveries;
 use crate::plan::CLIENTS;
 use crate::recording::Recording;
 
@@ -175,22 +173,54 @@ const MESSAGE_SEPARATOR: &str = " · ";
 /// A message counts as delayed by a fault only if it exceeds the link latency by more than this margin.
 const DELAY_TOLERANCE: Duration = Duration::from_millis(20);
 
-/// The undelivered messages in one direction of a connection. Each entry has the index of the message, if it is traced, and
-/// the number of bytes still to be delivered.
-type InFlightQueue = VecDeque<(Option<usize>, u32)>;
-
 /// Returns the messages for which `should_include` returns true, in send order. `should_include` receives the position
 /// in the message log and the send time.
 pub fn trace_messages<'a>(
     context: &ReportContext<'a>,
     should_include: impl Fn(usize, Duration) -> bool,
-) -> Vec<TracedMessage<'a>> {
-    let mut traced_messages = match_deliveries(context, should_include);
-    for message in &mut traced_messages {
-        message.stopped_by = find_stop(context, message);
-        message.outcome = classify_outcome(context, message);
-    }
-    traced_messages
+) -> impl Iterator<Item = TracedMessage<'a>> {
+    let Recording { record, contents, .. } = context.recording;
+    let deliveries = Deliveries::new(&record.messages);
+    let mut decoders = ConnectionDecoders::default();
+
+    contents.pair_with_prefixes(&record.messages).enumerate().filter_map(move |(position, (message, content))| {
+        let texts = match message.what {
+            MessageEvent::Connect | MessageEvent::Lose => Vec::new(),
+            MessageEvent::Send => decoders.read(message, contents.full_payload(position).unwrap_or(content)),
+            MessageEvent::Deliver => {
+                if deliveries.lacks_send(position) {
+                    decoders.stop_decoding(message);
+                }
+                return None;
+            }
+        };
+        if !should_include(position, message.time()) {
+            return None;
+        }
+
+        let outcome = match deliveries.arrival_time(position) {
+            Some(at) => DeliveryOutcome::Arrived(at),
+            None if message.what == MessageEvent::Lose => DeliveryOutcome::Lost,
+            None => DeliveryOutcome::Unread,
+        };
+        let mut trace = TracedMessage {
+            from: message.from,
+            to: message.to,
+            sender: host_name(context, message.from),
+            receiver: host_name(context, message.to),
+            sent_at: message.time(),
+            outcome,
+            stopped_by: None,
+            size_bytes: message.size_bytes,
+            connection: (message.port, message.dialled),
+            log_index: position,
+            content,
+            texts,
+        };
+        trace.stopped_by = find_stop(context, &trace);
+        trace.outcome = classify_outcome(context, &trace);
+        Some(trace)
+    })
 }
 
 /// Returns a request that found no connection as a lost message.
@@ -213,73 +243,6 @@ pub(crate) fn trace_unsent<'a>(context: &ReportContext<'a>, request: &'a UnsentR
     message.stopped_by =
         find_stop(context, &message).or(Some(Stop { family: "connection", at: request.at, until: request.at }));
     Some(message)
-}
-
-/// Matches sends with deliveries and returns one entry per included message. The outcomes do not take the fault schedule into
-/// account yet.
-fn match_deliveries<'a>(
-    context: &ReportContext<'a>,
-    should_include: impl Fn(usize, Duration) -> bool,
-) -> Vec<TracedMessage<'a>> {
-    let Recording { record, contents, .. } = context.recording;
-    let is_included =
-        |position, message: &Message| message.what != MessageEvent::Deliver && should_include(position, message.time());
-    let included = record.messages.iter().enumerate().filter(|(position, message)| is_included(*position, message));
-    let mut traced_messages = Vec::with_capacity(included.count());
-    let mut in_flight: BTreeMap<(u16, u16, u16, bool), InFlightQueue> = BTreeMap::new();
-    let mut readers = ConnectionDecoders::default();
-    for (position, (message, content)) in contents.pair_with_prefixes(&record.messages).enumerate() {
-        let connection = (message.from, message.to, message.port, message.dialled);
-        let mut traced_message = TracedMessage {
-            from: message.from,
-            to: message.to,
-            sender: host_name(context, message.from),
-            receiver: host_name(context, message.to),
-            sent_at: message.time(),
-            outcome: DeliveryOutcome::Unread,
-            stopped_by: None,
-            size_bytes: message.size_bytes,
-            connection: (message.port, message.dialled),
-            log_index: position,
-            content,
-            texts: Vec::new(),
-        };
-        let index = is_included(position, message).then_some(traced_messages.len());
-        match message.what {
-            MessageEvent::Connect => {}
-            MessageEvent::Lose => traced_message.outcome = DeliveryOutcome::Lost,
-            MessageEvent::Send => {
-                in_flight.entry(connection).or_default().push_back((index, message.size_bytes));
-                traced_message.texts = readers.read(message, contents.full_payload(position).unwrap_or(content));
-            }
-            MessageEvent::Deliver => {
-                let Some(queue) = in_flight.get_mut(&connection).filter(|queue| !queue.is_empty()) else {
-                    // The log has no send for these bytes, so the protocol reader has missed part of the stream.
-                    readers.stop_decoding(message);
-                    continue;
-                };
-                apply_delivery(queue, message, &mut traced_messages);
-            }
-        }
-        traced_messages.extend(index.map(|_| traced_message));
-    }
-    traced_messages
-}
-
-/// Subtracts a delivery's bytes from the queued messages, and marks each message that is now fully delivered.
-fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, messages: &mut [TracedMessage<'_>]) {
-    let mut delivered_bytes = delivery.size_bytes;
-    while let Some((index, remaining_bytes)) = queue.front_mut() {
-        if *remaining_bytes > delivered_bytes {
-            *remaining_bytes -= delivered_bytes;
-            return;
-        }
-        delivered_bytes -= *remaining_bytes;
-        if let Some(index) = index {
-            messages[*index].outcome = DeliveryOutcome::Arrived(delivery.time());
-        }
-        queue.pop_front();
-    }
 }
 
 /// Determines the delivery outcome of a message, taking the fault schedule into account.
@@ -308,10 +271,7 @@ pub(crate) fn is_late(context: &ReportContext<'_>, message: &TracedMessage<'_>) 
 
 /// Returns the one-way latency between two hosts.
 pub fn latency(context: &ReportContext<'_>, from: u16, to: u16) -> Duration {
-    let (from, to) = (host_name(context, from), host_name(context, to));
-    let connects_hosts = |a: &str, b: &str| (a, b) == (from, to) || (a, b) == (to, from);
-    let link = context.case.latencies.iter().find(|link| connects_hosts(&link.a, &link.b));
-    Duration::from_millis(link.map_or(context.case.tick_ms, |link| link.ms))
+    context.case.min_latency(host_name(context, from), host_name(context, to))
 }
 
 /// Returns the fault that was in the way of a message, unless the message arrived before that fault ended.

@@ -5,6 +5,7 @@
 //! | [`context`] | The run, and the results that several parts of a report share |
 //! | [`counterexample`] | The operations of a finding |
 //! | [`replicas`], [`message_trace`], [`transactions`] | The states, messages and transactions over time |
+//! | [`deliveries`] | Matches the sends in the message log with their deliveries. |
 //! | [`account`] | The recorded events that led to an anomaly |
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
 //! | [`orders`] | Tests the orders in which operations could have taken effect. |
@@ -16,6 +17,7 @@ pub(crate) mod attribution;
 pub mod context;
 pub(crate) mod control;
 pub(crate) mod counterexample;
+mod deliveries;
 pub(crate) mod lost_append;
 pub mod message_trace;
 pub(crate) mod orders;

@@ -30,7 +30,7 @@ fn an_attempt_is_lost_if_and_only_if_its_first_handshake_fails() {
     let Trial { case, recording, results } = &Trial::run(case).unwrap();
     let report = Report { case, recording, results, replay: "", frequency: None };
     let context = ReportContext::new(&report);
-    let messages = trace_messages(&context, |_, _| true);
+    let messages: Vec<_> = trace_messages(&context, |_, _| true).collect();
     let segments = &recording.contents.annotations.causes.lost_segments;
 
     let mut lost_syn_ack_count = 0;

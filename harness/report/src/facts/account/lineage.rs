@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use netsplit_runtime::causes::{MessageId, Parents};
+use netsplit_runtime::net::message_log::MessageEvent;
 
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{self, DeliveryOutcome, TracedMessage};
@@ -124,15 +125,24 @@ impl<'r> Deref for Lineage<'r> {
     }
 }
 
+/// Returns the most messages that the lineage of a run can have. It is the largest part of a long run's report in memory.
+fn count_messages(context: &ReportContext<'_>) -> usize {
+    let causes = &context.annotations().causes;
+    let log = &context.recording.record.messages;
+    let write_count = log.iter().filter(|message| message.what != MessageEvent::Deliver).count();
+    let frames_by_write = causes.messages.chunk_by(|a, b| a.log_index == b.log_index);
+    let extra_frame_count = causes.messages.len() - frames_by_write.count();
+    write_count + extra_frame_count + causes.unsent_requests.len()
+}
+
 impl<'r> Lineage<'r> {
     pub(crate) fn new(context: &ReportContext<'r>) -> Lineage<'r> {
         let causes = &context.annotations().causes;
         let mut lineage = Lineage { has_only_gossip: causes.has_only_gossip, ..Lineage::default() };
         let mut frames = causes.messages_with_ids().peekable();
 
-        let traces = message_trace::trace_messages(context, |_, _| true);
-        lineage.messages.reserve_exact(traces.len() + causes.unsent_requests.len());
-        for trace in traces {
+        lineage.messages.reserve_exact(count_messages(context));
+        for trace in message_trace::trace_messages(context, |_, _| true) {
             let write = lineage.wrap(trace, Parents::default());
             while let Some((id, sent)) = frames.next_if(|(_, sent)| sent.log_index == write.log_index) {
                 let mut frame =

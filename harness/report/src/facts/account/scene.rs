@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
+use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
@@ -46,7 +47,7 @@ pub(super) struct Scene<'s, 'r> {
     pub(super) is_about_counts: bool,
     pub(super) period: RangeInclusive<Duration>,
     pub(super) replicas: Vec<Replica<'r>>,
-    pub(super) messages: Lineage<'r>,
+    pub(super) messages: Rc<Lineage<'r>>,
 }
 
 impl<'s, 'r> Scene<'s, 'r> {
@@ -70,7 +71,7 @@ impl<'s, 'r> Scene<'s, 'r> {
             keys: BTreeSet::new(),
             period: Duration::ZERO..=context.end,
             replicas: Vec::new(),
-            messages: Lineage::new(context),
+            messages: context.lineage(),
         };
 
         let disputed_step =

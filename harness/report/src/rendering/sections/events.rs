@@ -335,7 +335,7 @@ fn related_messages<'r>(
     if !context.case.settings().has_known_design || context.recording.states.is_empty() {
         // A single character would match every message.
         let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
-        let messages = trace_messages(context, |_, sent_at| window.contains(&sent_at)).into_iter();
+        let messages = trace_messages(context, |_, sent_at| window.contains(&sent_at));
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
     }
 
@@ -346,7 +346,7 @@ fn related_messages<'r>(
     log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
 
     let related = trace_messages(context, |index, sent_at| log_indexes.contains(&index) && window.contains(&sent_at));
-    related.into_iter().map(|message| (message.clone(), message.text())).collect()
+    related.map(|message| (message.clone(), message.text())).collect()
 }
 
 /// Returns the rows of the messages between nodes, noting which were delayed or lost. Identical messages sent to several

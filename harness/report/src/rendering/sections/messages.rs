@@ -42,7 +42,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
         Some(truncate_to(&text, MAX_LABEL_CHARS))
     };
 
-    let lineage = Lineage::new(context);
+    let lineage = context.lineage();
     let mut messages: Vec<_> = operations.iter().flat_map(|operation| client_exchange(&lineage, operation)).collect();
     let mut seen = BTreeSet::new();
     let between_hosts =

@@ -64,7 +64,8 @@ pub(crate) fn find_in_both_directions<'a>(check: FailedCheck<'a, '_>, values: &[
         return Vec::new();
     }
     let terms = SearchTerms::new([&check.evidence.key]);
-    let messages = message_trace::trace_messages(check.context, |_, sent_at| sent_at <= check.violation.at);
+    let messages: Vec<_> =
+        message_trace::trace_messages(check.context, |_, sent_at| sent_at <= check.violation.at).collect();
     let mut exchanges = group_exchanges(&messages);
     let value_terms = (!values.is_empty()).then(|| SearchTerms::new(values));
     let mentions_row = |packets: &[&TracedMessage<'_>]| {
