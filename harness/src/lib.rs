@@ -100,6 +100,7 @@ pub mod pipeline {
 
 /// Generates a plan, which contains every operation, fault and latency of a run.
 pub mod plan {
+    pub use netsplit_core::model::Model;
     pub use netsplit_core::plan::case::Case;
     pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, LinkLatency, Plan, RedisKind, schedule};
 }

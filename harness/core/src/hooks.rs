@@ -13,8 +13,6 @@ use netsplit_runtime::hooks::{Hook, HookKind};
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{Domain, Parameter, Value};
 
-use crate::system_name::SystemName;
-
 /// The largest value that a system's name can give to a threshold.
 const MAX_THRESHOLD: usize = 1 << 30;
 
@@ -46,7 +44,7 @@ impl Hooks {
         /// A registry hands out static references, so the hooks of each system are leaked once.
         static HOOKS: Mutex<BTreeMap<&str, &Hooks>> = Mutex::new(BTreeMap::new());
 
-        let name = SystemName::parse(system.name).base;
+        let name = system.base_name();
         let mut cache = HOOKS.lock().expect("the mutex is not poisoned");
         cache.entry(name).or_insert_with(|| Box::leak(Box::new(Hooks::collect(name))))
     }

@@ -5,6 +5,7 @@
 use netsplit_runtime::system::{Level, Offer};
 use netsplit_workloads::link_api::LINK_API;
 use netsplit_workloads::{ConsistencyGuarantee, Workload};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::suggestions::did_you_mean;
 
@@ -46,6 +47,20 @@ impl From<Level> for Model {
     }
 }
 
+/// A plan stores a model as its word.
+impl Serialize for Model {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.word())
+    }
+}
+
+impl<'de> Deserialize<'de> for Model {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Model, D::Error> {
+        let word = String::deserialize(deserializer)?;
+        Model::from_word(&word).ok_or_else(|| serde::de::Error::custom(format_args!("unknown model {word:?}")))
+    }
+}
+
 impl Model {
     /// The strongest model.
     pub const LINEARIZABLE: Model = Model::Consistency(Level::Linearizable);
@@ -61,6 +76,11 @@ impl Model {
     /// Returns the word that selects the model.
     pub fn word(self) -> &'static str {
         self.level().map_or("durable", word)
+    }
+
+    /// Returns the model that has exactly this word.
+    pub(crate) fn from_word(word: &str) -> Option<Model> {
+        MODELS.into_iter().chain([Level::Fifo.into()]).find(|model| model.word() == word)
     }
 
     /// Returns the name of the model as a noun.

@@ -6,7 +6,6 @@
 use std::path::Path;
 
 use crate::registry::Registry;
-use crate::system_name::SystemName;
 use crate::untrusted::shell_quote;
 
 /// The program or test to invoke in order to reproduce a run.
@@ -21,7 +20,7 @@ pub enum Launcher {
 impl Launcher {
     /// Returns the launcher for `system`: `netsplit` if the system is built in, and the current program otherwise.
     pub fn for_system(system: &str) -> Launcher {
-        if Registry::builtin().system(SystemName::parse(system).variant).is_ok() {
+        if Registry::builtin().system(system).is_ok() {
             Launcher::Program(NETSPLIT_COMMAND.to_owned())
         } else {
             Launcher::current()

@@ -8,7 +8,7 @@ use crate::deployment::LOCAL_REQUEST_TIMEOUT;
 use crate::model::Model;
 use crate::plan::LinkLatency;
 use crate::registry::{Registry, UnknownNameError};
-use crate::system_name::SystemName;
+use crate::system_name;
 use crate::variant::{declared_parameters, parse_value};
 
 /// A system to test, and the model to check it against.
@@ -33,7 +33,7 @@ impl Selection {
         latency: LinkLatency,
     ) -> Result<Selection, UnknownNameError> {
         let variant = registry.variant(name, None)?;
-        let base_name = SystemName::parse(variant.system.name).base;
+        let base_name = variant.system.base_name();
 
         let model = model.or(registry.implied_model(variant.system));
 
@@ -53,14 +53,9 @@ impl Selection {
         })
     }
 
-    /// Returns the system of a plan whose number of nodes is set separately.
-    pub fn system(&self) -> String {
-        SystemName::parse(&self.name).with_model(self.model)
-    }
-
-    /// Like [`Selection::system`], but the name also has the number of nodes, so that it can differ between systems.
-    pub fn system_with_nodes(&self) -> String {
-        SystemName::parse(&self.sized_name).with_model(self.model)
+    /// Returns the name in a campaign. It has the model, and the number of nodes so that this can differ between systems.
+    pub fn campaign_name(&self) -> String {
+        system_name::with_model(&self.sized_name, self.model)
     }
 }
 

@@ -1,10 +1,8 @@
-//! Parses the name under which a plan stores its system, such as `quorum:r=1:w=3@durable`.
+//! Parses the name of a system, such as `quorum:r=1:w=3`.
 //!
-//! The name carries the parameters and the model, so capsules, shrinking and campaigns need no other knowledge of them.
+//! Campaigns and stored histories append the model to the name, as in `quorum:r=1@durable`. A plan has a field for it.
 
-use netsplit_runtime::system::Level;
-
-use crate::model::{MODELS, Model};
+use crate::model::Model;
 
 /// The character in front of each parameter.
 pub(crate) const PARAMETER_SEPARATOR: char = ':';
@@ -28,7 +26,7 @@ impl<'a> SystemName<'a> {
     /// Splits `text` into its parts. A suffix that is not a model belongs to the name.
     pub fn parse(text: &'a str) -> SystemName<'a> {
         let (prefix, suffix) = text.rsplit_once(MODEL_SEPARATOR).unwrap_or_default();
-        let model = MODELS.into_iter().chain([Level::Fifo.into()]).find(|model| model.word() == suffix);
+        let model = Model::from_word(suffix);
 
         let variant = if model.is_some() { prefix } else { text };
         let base = variant.split(PARAMETER_SEPARATOR).next().unwrap_or_default();
@@ -39,13 +37,13 @@ impl<'a> SystemName<'a> {
     pub fn assignments(self) -> Vec<&'a str> {
         self.variant.split(PARAMETER_SEPARATOR).skip(1).collect()
     }
+}
 
-    /// Returns the whole name, with `model` in place of any model that it had.
-    pub fn with_model(self, model: Option<Model>) -> String {
-        match model {
-            Some(model) => format!("{}{MODEL_SEPARATOR}{}", self.variant, model.word()),
-            None => self.variant.to_owned(),
-        }
+/// Appends the model, if one was chosen, to the name of a variant.
+pub fn with_model(variant: &str, model: Option<Model>) -> String {
+    match model {
+        Some(model) => format!("{variant}{MODEL_SEPARATOR}{}", model.word()),
+        None => variant.to_owned(),
     }
 }
 
@@ -55,7 +53,7 @@ mod tests {
 
     #[test]
     fn only_a_model_is_split_from_a_name() {
-        let text = SystemName::parse("quorum:r=1@eventual").with_model(Some(Model::Durable));
+        let text = with_model("quorum:r=1", Some(Model::Durable));
         let name = SystemName::parse(&text);
         assert_eq!(name, SystemName { base: "quorum", variant: "quorum:r=1", model: Some(Model::Durable) });
         assert_eq!(name.assignments(), ["r=1"]);

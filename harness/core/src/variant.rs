@@ -17,7 +17,7 @@ use netsplit_runtime::system::{LossReason, System};
 use crate::deployment::{NodeSettings, Timing};
 use crate::hooks::Hooks;
 use crate::suggestions::unknown_name_message;
-use crate::system_name::{PARAMETER_SEPARATOR, SystemName};
+use crate::system_name::PARAMETER_SEPARATOR;
 
 /// The maximum length of a region's name in bytes.
 const MAX_REGION_BYTES: usize = 32;
@@ -207,7 +207,7 @@ impl Variant {
             Box::leak(Box::new(system))
         } else {
             let values: Vec<String> = parameters.0.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-            let name = format!("{}{parameters}", SystemName::parse(base.name).base);
+            let name = format!("{}{parameters}", base.base_name());
             let about = format!("`{}` with {}", base.name, values.join(", "));
             Box::leak(Box::new(System { name: name.leak(), about: about.leak(), ..system }))
         };
@@ -249,8 +249,7 @@ impl Variant {
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.
     pub(crate) fn adapt_timing(&self, timing: Timing) -> Timing {
         // The default phases are long enough for the defaults of the built-in designs.
-        let is_builtin =
-            Catalog::linked().designs.iter().any(|design| design.system == SystemName::parse(self.system.name).base);
+        let is_builtin = Catalog::linked().designs.iter().any(|design| design.system == self.system.base_name());
         if sets_only_sizes(self.system, self.parameters) && is_builtin {
             return timing;
         }

@@ -152,7 +152,8 @@ impl PlanArguments {
         }
 
         let config = Config {
-            system: selection.system(),
+            system: selection.name,
+            model: selection.model,
             nodes,
             redis: self.redis,
             beyond: self.beyond,
@@ -267,7 +268,7 @@ impl PlanSource {
         let families = choose_families(case, self.given.nemesis.as_deref())?;
         let workloads = match self.given.workload {
             Some(_) => vec![case.workload],
-            None => default_mix::workloads_for_model(&self.registry, self.system, case.model()),
+            None => default_mix::workloads_for_model(&self.registry, self.system, case.model),
         };
         let generate = |config: &Config| Case::generate(case.seed, config, &self.registry);
         Search::new(&self.config_for_seed(case.seed), &workloads, &families, &generate)

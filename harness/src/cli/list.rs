@@ -11,7 +11,6 @@ use netsplit_core::judge::claims::{actual_claims, is_trade_off};
 use netsplit_core::model::{MODELS, Model};
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
 use netsplit_runtime::system::parameters::Parameter;
@@ -241,7 +240,7 @@ fn print_parameters(system: &System, registry: &Registry) {
 }
 
 fn parameters_of(system: &System, registry: &Registry) -> Vec<Parameter> {
-    let mut parameters = declared_parameters(registry.design(SystemName::parse(system.name).base));
+    let mut parameters = declared_parameters(registry.design(system.base_name()));
     parameters.extend(registry.hooks(system).thresholds.iter().map(|threshold| threshold.parameter));
     parameters
 }

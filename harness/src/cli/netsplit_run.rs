@@ -38,7 +38,7 @@ pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case
 pub(super) fn check(request: CheckRequest<'_>, run: &StoredRun, history: &History, notes: &mut Notes) -> Result<u8> {
     notes.add(format!(
         "using the checkers of the original run (system `{:.200}`, workload `{}`) for {}; use --model to override",
-        run.case.system_name().escape_debug().to_string(),
+        run.case.plan.system.escape_debug().to_string(),
         run.case.workload.name,
         run.case.checked_model().name()
     ));

@@ -12,6 +12,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_core::shrink::{Options, ShrinkResult, Size, search_limits, shrink, shrink_within, work};
+use netsplit_core::system_name::SystemName;
 
 use crate::failing_run::find_failing_run;
 use crate::program::{netsplit, run_expecting_exit};
@@ -217,8 +218,10 @@ fn pinning_the_times_and_hosts_of_message_triggered_faults_preserves_the_run() {
 }
 
 fn failing_trial(system: &str, workload: &str, nemesis: &str, seed: u64) -> (Trial, Signature) {
+    let SystemName { variant, model, .. } = SystemName::parse(system);
     let config = Config {
-        system: system.into(),
+        system: variant.into(),
+        model,
         workload: workload.into(),
         nemesis: nemesis.into(),
         time_limit: Duration::from_secs(10),

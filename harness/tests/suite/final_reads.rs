@@ -11,7 +11,8 @@ use crate::program::{netsplit, run_expecting_exit};
 /// n1 misses the writes of the last two seconds, and each of them has an unknown outcome.
 fn isolate_until_the_end(system: &str, workload: &str, seed: u64) -> Trial {
     let config = Config {
-        system: format!("{system}@eventual"),
+        system: system.into(),
+        model: Some(netsplit::runtime::system::Level::Eventual.into()),
         workload: workload.into(),
         nemesis: "none".into(),
         nodes: 3,

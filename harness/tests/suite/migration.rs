@@ -73,6 +73,10 @@ fn every_fault_operation_and_setting_of_every_format_survives() {
         if let Some(file) = stored.pointer_mut("/plan/cluster/file") {
             *file = loaded["plan"]["cluster"]["file"].clone();
         }
+        if let Some((system, model)) = stored["plan"]["system"].clone().as_str().unwrap().split_once('@') {
+            stored["plan"]["system"] = system.into();
+            stored["plan"]["model"] = model.into();
+        }
         if path.ends_with("redis-failover-wait.json") {
             stored["plan"]["system"] = "redis-failover:wait=1:replication=batch".into();
         }
@@ -91,7 +95,7 @@ fn every_fault_operation_and_setting_of_every_format_survives() {
 #[test]
 fn batched_replication_becomes_a_parameter_only_in_format_4() {
     for (format, system, expected) in [
-        (4, "redis-failover:wait=1@durable", "redis-failover:wait=1:replication=batch@durable"),
+        (4, "redis-failover:wait=1@durable", "redis-failover:wait=1:replication=batch"),
         (4, "redis-failover:wait=1:replication=stream", "redis-failover:wait=1:replication=stream"),
         (4, "redis-failover", "redis-failover"),
         (10, "redis-failover:wait=1", "redis-failover:wait=1"),
@@ -101,6 +105,7 @@ fn batched_replication_becomes_a_parameter_only_in_format_4() {
             capsule["plan"]["system"] = system.into();
         });
         assert_eq!(loaded["plan"]["system"], expected);
+        assert_eq!(loaded["plan"]["model"].as_str(), system.split('@').nth(1));
     }
 }
 

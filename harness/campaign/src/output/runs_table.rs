@@ -9,7 +9,6 @@ use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::notice;
 use netsplit_core::output_dir::{self, Conflict};
 use netsplit_core::registry::WORKLOADS;
-use netsplit_core::system_name::SystemName;
 use netsplit_report::table::{Table, format_or_empty};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::Workload;
@@ -64,8 +63,12 @@ impl RunsTable {
 
     /// Adds a run. A figure that the run did not measure stays empty.
     pub fn add(&mut self, cell: &Cell, seed: u64, outcome: &RunOutcome, assessment: &Assessment) {
-        let system = SystemName::parse(&cell.system).variant;
-        let mut row = vec![system.to_owned(), cell.workload.clone(), cell.nemesis.replace(',', "+"), seed.to_string()];
+        let mut row = vec![
+            cell.system_name().to_owned(),
+            cell.workload.clone(),
+            cell.nemesis.replace(',', "+"),
+            seed.to_string(),
+        ];
         match outcome {
             RunOutcome::Judged(summary) => row.extend(result_cells(&cell.workload, summary, assessment)),
             unfinished => row.extend(unfinished.failure_kind().map(str::to_owned)),

@@ -34,7 +34,7 @@ impl Cell {
     }
 
     /// Returns the name of the system, without a model.
-    pub(crate) fn system_name(&self) -> &str {
+    pub fn system_name(&self) -> &str {
         SystemName::parse(&self.system).variant
     }
 }
@@ -111,8 +111,10 @@ impl RunParams {
 
     fn config(&self) -> Config {
         let RunParams { cell, size, .. } = self.clone();
+        let SystemName { variant, model, .. } = SystemName::parse(&cell.system);
         Config {
-            system: cell.system,
+            system: variant.to_owned(),
+            model,
             workload: cell.workload,
             nemesis: cell.nemesis,
             nodes: size.nodes,
@@ -133,13 +135,14 @@ impl RunParams {
     /// Returns the command that runs these parameters with the given seed or seed range.
     pub fn rerun_command_for_seeds(&self, seeds: &str) -> String {
         let RunParams { cell, size, cluster, .. } = self;
+        let Config { system, model, .. } = self.config();
         let duration_arg =
             humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");
         let latency_flag =
             if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
         let args = format!(
             "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {duration_arg} --rate {}{}{latency_flag}",
-            Deployment(cluster.as_ref()).system_flags(&cell.system),
+            Deployment(cluster.as_ref()).system_flags(&system, model),
             cell.workload,
             cell.nemesis.replace(',', "+"),
             size.nodes,
@@ -147,6 +150,6 @@ impl RunParams {
             size.rate,
             if size.beyond { " --unclaimed-faults" } else { "" },
         );
-        Launcher::for_system(&cell.system).run_command(&args, seeds)
+        Launcher::for_system(&system).run_command(&args, seeds)
     }
 }

@@ -82,7 +82,7 @@ impl ScenarioSelection {
                     continue;
                 }
                 for nemesis in &nemeses {
-                    let cell = Cell::new(&selection.system_with_nodes(), workload.name, nemesis);
+                    let cell = Cell::new(&selection.campaign_name(), workload.name, nemesis);
                     scenarios.add(cell, is_included(nemesis) || self.beyond);
                 }
             }

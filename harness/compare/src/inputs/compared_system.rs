@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::Variant;
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{REGIONS, Value};
@@ -50,7 +49,7 @@ impl ComparedSystem {
 
     /// Returns whether the system is one of netsplit's simulated examples, whose timeouts and caches are known.
     pub(crate) fn is_example(&self) -> bool {
-        let name = SystemName::parse(self.system.name).base;
+        let name = self.system.base_name();
         !self.is_real() && self.registry.own_systems().all(|system| system.name != name)
     }
 
@@ -97,7 +96,7 @@ impl ComparedSystem {
     /// Returns whether the system can have a leader whose region differs from run to run.
     pub(crate) fn can_lead_anywhere(&self) -> bool {
         let Some(variant) = self.variant() else { return false };
-        let design = self.registry.design(SystemName::parse(self.system.name).base);
+        let design = self.registry.design(self.system.base_name());
         let has_initial_leader = design.is_some_and(|design| design.has_initial_leader);
         self.is_real() || self.system.leads && variant.region().is_none() && !has_initial_leader
     }
@@ -110,7 +109,7 @@ impl ComparedSystem {
 
     /// Returns whether the system's design accepts a parameter.
     pub(crate) fn has_parameter(&self, name: &str) -> bool {
-        let design = self.registry.design(SystemName::parse(self.system.name).base);
+        let design = self.registry.design(self.system.base_name());
         design.is_some_and(|design| design.parameters.iter().any(|parameter| parameter.name == name))
     }
 

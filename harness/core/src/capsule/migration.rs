@@ -7,6 +7,7 @@
 //! | In the file | After the migration |
 //! |---|---|
 //! | Formats 4 to 12 | The same fields. A field that the format lacks has its default value. |
+//! | A model after the system's name, as in `crdt@linearizable` | The field `model` |
 //! | The capsule's `engine`, which only real programs had | `simulator`, whose numbers continue those of `engine` |
 //! | `redis-failover` with `wait`, in format 4 | The parameter `replication=batch` |
 //! | A config file without a `date`, in format 4 | `retry = "never"` |
@@ -19,7 +20,7 @@ use super::Capsule;
 use crate::config::ProgramCluster;
 use crate::config::clients::Retry;
 use crate::config::request::{ProtocolCall, Request};
-use crate::plan::FORMAT;
+use crate::plan::{FORMAT, Plan};
 use crate::system_name::SystemName;
 
 /// The formats that this version reads.
@@ -27,6 +28,9 @@ pub const READABLE_FORMATS: RangeInclusive<u32> = 4..=FORMAT;
 
 /// Converts a capsule of one of the [`READABLE_FORMATS`] to today's format.
 pub(super) fn upgrade(capsule: &mut Capsule) {
+    if capsule.plan.model.is_none() {
+        separate_model(&mut capsule.plan);
+    }
     if capsule.plan.format == 4 {
         keep_batched_replication(capsule);
 
@@ -38,6 +42,12 @@ pub(super) fn upgrade(capsule: &mut Capsule) {
     capsule.plan.format = FORMAT;
 }
 
+fn separate_model(plan: &mut Plan) {
+    let SystemName { variant, model, .. } = SystemName::parse(&plan.system);
+    plan.model = model;
+    plan.system = variant.to_owned();
+}
+
 fn keep_batched_replication(capsule: &mut Capsule) {
     let name = SystemName::parse(&capsule.plan.system);
     let has_parameter = |prefix| name.assignments().iter().any(|assignment| assignment.starts_with(prefix));
@@ -45,12 +55,11 @@ fn keep_batched_replication(capsule: &mut Capsule) {
         return;
     }
 
-    let variant = format!("{}:replication=batch", name.variant);
-    capsule.plan.system = SystemName { variant: &variant, ..name }.with_model(name.model);
+    capsule.plan.system.push_str(":replication=batch");
 
     // A regression test recognizes its bug by a signature that names the system.
     if let Some(signature) = capsule.bug.as_mut().and_then(|bug| bug.signature.as_mut()) {
-        signature.system = variant;
+        signature.system.clone_from(&capsule.plan.system);
     }
 }
 

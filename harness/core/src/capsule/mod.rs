@@ -278,7 +278,7 @@ impl Capsule {
 
 /// Returns the name of a run's output directory.
 pub fn run_dir_name(plan: &Plan) -> String {
-    run_dir_name_for(plan.system_name(), plan)
+    run_dir_name_for(&plan.system, plan)
 }
 
 /// Like [`run_dir_name`], with another spelling of the plan's system.

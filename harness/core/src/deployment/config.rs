@@ -13,7 +13,7 @@ use crate::config::application::service::Service;
 use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::config::plugin::{program_support, require_plugin};
 use crate::config::{ProgramCluster, ProgramDigests};
-use crate::system_name::SystemName;
+use crate::model::Model;
 use crate::untrusted::shell_quote;
 
 /// The config of real programs, or `None` for Rust nodes.
@@ -102,9 +102,8 @@ impl<'c> Deployment<'c> {
         self.0.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
     }
 
-    /// Returns the command-line arguments that select `system`, which is a name with an optional model.
-    pub fn system_flags(self, system: &str) -> String {
-        let SystemName { variant: system, model, .. } = SystemName::parse(system);
+    /// Returns the command-line arguments that select a system and a model.
+    pub fn system_flags(self, system: &str, model: Option<Model>) -> String {
         let model_flag = model.map_or_default(|model| format!(" --model {}", model.word()));
         let Some(ProgramCluster { file, date, real_time, .. }) = self.0 else { return format!("{system}{model_flag}") };
 

@@ -15,8 +15,7 @@ pub fn is_trade_off(name: &str) -> bool {
 
 /// Returns the guarantees that a system really makes. A preset has those of its parameters.
 pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
-    let with_parameters =
-        registry.preset(SystemName::parse(system.name).base).and_then(|name| registry.system(&name).ok());
+    let with_parameters = registry.preset(system.base_name()).and_then(|name| registry.system(&name).ok());
     with_parameters.unwrap_or(system).claims.iter().filter(|claim| !claim.weakened).copied().collect()
 }
 
@@ -29,7 +28,7 @@ pub(super) fn intended_claims(registry: &Registry, system: &System) -> Vec<Claim
 /// A preset has the reasons of its parameters, and another variant has those of its correct system.
 pub(super) fn declared_loss_reasons(case: &Case) -> Option<&'static [LossReason]> {
     let registry = &case.registry;
-    let mut name = case.system_name();
+    let mut name = case.plan.system.as_str();
     loop {
         let base = SystemName::parse(name).base;
         let parameters = registry.preset(base);

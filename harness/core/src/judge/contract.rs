@@ -14,7 +14,6 @@ use super::guarantee::disclaimed_guarantees;
 use crate::model::{self, Model};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{can_confirm, describe_untestable_model, is_ping_pong_or_shortener};
-use crate::system_name::SystemName;
 
 /// The terms of one run. A history's [label](super::stored) stores the fields that need the design's code. The default
 /// is a linearizable design without exceptions.
@@ -106,7 +105,7 @@ impl Contract {
         };
 
         let model = case.checked_model();
-        let is_unconfirmable = case.model().is_some() && !can_confirm(registry, system, workload, model);
+        let is_unconfirmable = case.model.is_some() && !can_confirm(registry, system, workload, model);
         let covers_faults = |defaults: &System| defaults.claim_under(&planned).is_some();
 
         Contract {
@@ -119,7 +118,7 @@ impl Contract {
             unconfirmable: is_unconfirmable.then(|| describe_untestable_model(registry, system, workload, model)),
             counts_anomalies: is_ping_pong_or_shortener(system) || model == Model::Durable,
             excluded_faults: excluded_faults(case, &claims),
-            expects_faults: registry.system(SystemName::parse(system.name).base).is_ok_and(covers_faults),
+            expects_faults: registry.system(system.base_name()).is_ok_and(covers_faults),
             disclaimed: disclaimed_guarantees(case),
         }
     }

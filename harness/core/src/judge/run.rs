@@ -94,7 +94,7 @@ impl<'r> Run<'r> {
     /// Runs `checks`, followed by the check for lost writes if the contract calls for it.
     pub(super) fn check_with(&self, checks: &HistoryChecks<'_>) -> Vec<CheckerResult> {
         let mut results = checks.run();
-        let excuses = self.contract.excuses_for_losses(self.case.model());
+        let excuses = self.contract.excuses_for_losses(self.case.model);
         let Some(excuses) = self.facts.schema.data_type.and(excuses) else { return results };
 
         // A loss that already violates the design's consistency model must not count as a second bug.
@@ -115,7 +115,7 @@ impl<'r> Run<'r> {
     /// Returns the checkers of `model`: those of the workload, and the one for the quiet phase.
     pub(super) fn checks_of(&self, model: Model) -> HistoryChecks<'r> {
         let Run { case, contract, facts, .. } = self;
-        let chosen = if model == contract.model { case.model() } else { Some(model) };
+        let chosen = if model == contract.model { case.model } else { Some(model) };
         let mut checks = judge(case).history_checks(self, chosen);
 
         let has_quiet_phase =

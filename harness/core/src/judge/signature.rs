@@ -37,8 +37,7 @@ impl Signature {
         let findings = results.evidence().map(|(checker, evidence)| (checker, evidence.anomaly.as_str()));
         let mut signatures = Vec::new();
         for (checker, anomaly) in findings.chain(results.stuck.iter().map(|_| (RECOVERY_CHECKER, "stuck"))) {
-            let signature =
-                Signature { system: plan.system_name().to_owned(), checker: checker.into(), anomaly: anomaly.into() };
+            let signature = Signature { system: plan.system.clone(), checker: checker.into(), anomaly: anomaly.into() };
             if !signatures.contains(&signature) {
                 signatures.push(signature);
             }

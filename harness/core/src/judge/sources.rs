@@ -43,7 +43,7 @@ impl Sources for CommonSources<'_> {
             }
             // Invariants between nodes must hold only under the faults that the system claims to tolerate. The model
             // `durable` checks only the clients' history.
-            Source::Invariants if case.has_unclaimed_faults() || case.model() == Some(Model::Durable) => Vec::new(),
+            Source::Invariants if case.has_unclaimed_faults() || case.model == Some(Model::Durable) => Vec::new(),
             Source::Invariants => results(recording.contradictions.iter().map(invariants::violation_to_result)),
             Source::Unanswered => results(unanswered::check_unanswered_requests(case, operations)),
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),

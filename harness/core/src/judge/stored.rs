@@ -21,7 +21,7 @@ use crate::plan::case::Case;
 use crate::plan::default_mix::is_ping_pong_or_shortener;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
-use crate::system_name::SystemName;
+use crate::system_name::{self, SystemName};
 
 /// The actor of the last event of a stored history, which holds the [`Label`].
 pub const LABEL_ACTOR: &str = "netsplit";
@@ -56,9 +56,9 @@ impl Label {
 
         let contract = &assessment.contract;
         let implied_model = case.registry.implied_model(case.system);
-        let chosen_model = case.model().filter(|model| Some(*model) != implied_model);
+        let chosen_model = case.model.filter(|model| Some(*model) != implied_model);
         let label = Label {
-            system: SystemName::parse(&case.plan.system).with_model(chosen_model),
+            system: system_name::with_model(&case.plan.system, chosen_model),
             workload: case.plan.workload.clone(),
             checked_level: if chosen_model.is_some() { case.claimed_level() } else { case.checked_level() },
             contract: contract.clone(),
@@ -110,7 +110,9 @@ impl Label {
 
         let registry = registry.clone().with_only_system(Box::leak(Box::new(system)));
         let mut case = Case::generate(0, &config, &registry).ok()?;
-        case.plan.system.clone_from(&self.system);
+        let SystemName { variant, model, .. } = SystemName::parse(&self.system);
+        variant.clone_into(&mut case.plan.system);
+        case.plan.model = model;
         case.plan.start_ms = self.start_ms.into();
         case.plan.length_ms = self.final_reads_ms.into();
         case.plan.quiet_ms = 0;

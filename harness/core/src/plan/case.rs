@@ -27,7 +27,6 @@ use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 use crate::suggestions::unknown_name_message;
-use crate::system_name::SystemName;
 use crate::variant::Variant;
 
 /// A validated plan with its system and workload resolved. It dereferences to the [`Plan`].
@@ -71,7 +70,7 @@ impl Case {
         plan.deployment().validate(plan.redis == super::RedisKind::Server).map_err(BadConfig::Inconsistent)?;
 
         let registry = registry.with_optional_cluster(plan.cluster.as_ref());
-        let system = registry.variant(plan.system_name(), Some(plan.nodes.len()))?.system;
+        let system = registry.variant(&plan.system, Some(plan.nodes.len()))?.system;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
 
@@ -88,7 +87,7 @@ impl Case {
     #[doc(hidden)]
     pub fn variant(&self) -> Variant {
         self.registry
-            .variant(self.system_name(), Some(self.nodes.len()))
+            .variant(&self.plan.system, Some(self.nodes.len()))
             .unwrap_or_else(|_| Variant::without_parameters(self.system))
     }
 
@@ -127,7 +126,7 @@ impl Case {
     /// case's model.
     #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
-        self.deployment().system_flags(&SystemName::parse(system).with_model(self.model()))
+        self.deployment().system_flags(system, self.model)
     }
 
     /// Returns the hosts that can fail. A job is not a host.
@@ -176,8 +175,7 @@ impl Case {
     /// Returns a case with the same operations and faults that runs on the variant `name`.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
-        let system = SystemName::parse(name).with_model(self.model());
-        self.with_plan(Plan { system, cluster: self.deployment().variant(name), ..self.plan.clone() })
+        self.with_plan(Plan { system: name.to_owned(), cluster: self.deployment().variant(name), ..self.plan.clone() })
     }
 
     /// Returns the same run, checked against `model`.
@@ -185,7 +183,7 @@ impl Case {
     #[doc(hidden)]
     pub fn with_model(&self, model: impl Into<Model>) -> Case {
         let mut case = self.clone();
-        case.plan.system = SystemName::parse(&self.plan.system).with_model(Some(model.into()));
+        case.plan.model = Some(model.into());
         case
     }
 
@@ -217,7 +215,7 @@ impl Case {
     /// Returns the model that the history is checked against.
     #[doc(hidden)]
     pub fn checked_model(&self) -> Model {
-        self.model().unwrap_or_else(|| self.claimed_level().into())
+        self.model.unwrap_or_else(|| self.claimed_level().into())
     }
 
     /// Returns the consistency that the checked model demands of reads.

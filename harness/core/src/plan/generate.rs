@@ -24,7 +24,6 @@ use super::{BadConfig, Config, Latency, Plan, to_millis};
 use crate::deployment::{OuterPhases, Timing};
 use crate::hooks::Threshold;
 use crate::registry::Registry;
-use crate::system_name::SystemName;
 use crate::variant::Variant;
 
 /// The share of reads that take a separate read path. The others test that it agrees with the path of the writes.
@@ -43,16 +42,14 @@ const LINKS_IN_SETUP_TIME: usize = 9;
 const TIME_PER_EXTRA_LINK: Duration = Duration::from_millis(400);
 
 pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> Result<Plan, BadConfig> {
-    let SystemName { variant: system_name, model, .. } = SystemName::parse(&config.system);
-
     // A name such as `quorum:nodes=3` overrides the number of nodes.
-    let named_count = registry.variant(system_name, None)?.node_count();
+    let named_count = registry.variant(&config.system, None)?.node_count();
     let config = &Config { nodes: named_count.unwrap_or(config.nodes), ..config.clone() };
     config.validate(registry)?;
 
-    let variant = registry.variant(system_name, Some(config.nodes))?;
+    let variant = registry.variant(&config.system, Some(config.nodes))?;
     let workload = registry.workload(&config.workload)?;
-    if let Some(model) = model.filter(|model| !model.is_refutable_by(workload)) {
+    if let Some(model) = config.model.filter(|model| !model.is_refutable_by(workload)) {
         return Err(BadConfig::Inconsistent(describe_untestable_model(registry, variant.system, workload, model)));
     }
 
@@ -74,7 +71,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let nemesis = generator.nemesis_names();
     let mut timing = generator.timing(&latencies, &phases);
     timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
-    if let Some(time) = model.and_then(|model| registry.node_kind().settle_time_for(model.level()?)) {
+    if let Some(time) = config.model.and_then(|model| registry.node_kind().settle_time_for(model.level()?)) {
         timing.settle_time = timing.settle_time.max(time);
     }
 
@@ -85,7 +82,8 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let mut plan = Plan {
         format: super::FORMAT,
         seed,
-        system: SystemName::parse(variant.system.name).with_model(model),
+        system: variant.system.name.into(),
+        model: config.model,
         workload: workload.name.into(),
         nemesis,
         redis: config.redis,

@@ -31,7 +31,6 @@ use crate::config::ProgramCluster;
 use crate::deployment::{Deployment, NodeSettings};
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
-use crate::system_name::SystemName;
 pub use latency::LinkLatency;
 
 /// The version of a plan's layout. [`crate::capsule::migration`] converts the stored plans of earlier formats.
@@ -65,8 +64,10 @@ pub enum RedisKind {
 /// The user's settings for a run. The seed determines everything else.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// The name of the system, in the form of [`Plan::system`].
+    /// The name of the system, with any parameters, as in `quorum:r=1`.
     pub system: String,
+    /// The model to check in place of the system's own guarantee.
+    pub model: Option<Model>,
     /// The name of the workload.
     pub workload: String,
     /// The names of the nemeses, joined by `+` or `,`.
@@ -93,6 +94,7 @@ impl Default for Config {
     fn default() -> Config {
         Config {
             system: "redis".into(),
+            model: None,
             workload: "register".into(),
             nemesis: "partition,crash".into(),
             nodes: NodeSettings::RUST_NODES.default_nodes,
@@ -178,9 +180,11 @@ pub struct Plan {
     pub format: u32,
     /// The seed that the plan was generated from. All RNGs inside the run are labeled streams derived from this seed.
     pub seed: u64,
-    /// The name of the system under test. If the run is checked against another model than the system's own guarantee,
-    /// that model follows the name, as in `crdt@linearizable`.
+    /// The name of the system under test, with any parameters.
     pub system: String,
+    /// The model to check in place of the system's own guarantee.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub model: Option<Model>,
     /// The name of the workload.
     pub workload: String,
     /// The names of the nemeses that generated the faults.
@@ -308,18 +312,6 @@ impl Plan {
     #[doc(hidden)]
     pub fn quiet_requests(&self) -> &[Op] {
         &self.finale[self.final_reads().len()..]
-    }
-
-    /// Returns the name of the system, without a model.
-    #[doc(hidden)]
-    pub fn system_name(&self) -> &str {
-        SystemName::parse(&self.system).variant
-    }
-
-    /// Returns the model that was chosen in place of the system's own guarantee.
-    #[doc(hidden)]
-    pub fn model(&self) -> Option<Model> {
-        SystemName::parse(&self.system).model
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most

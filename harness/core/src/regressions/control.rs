@@ -32,6 +32,7 @@ pub(super) fn find_defect(baseline: &Trial, bug: &Bug) -> Result<Option<String>,
     let lacks_data = bug.rule_status(baseline).doubt.is_some();
     let config = Config {
         system: case.plan.system.clone(),
+        model: case.model,
         workload: case.plan.workload.clone(),
         nemesis: "none".into(),
         nodes: case.deployment().count_scalable_nodes(&case.nodes).max(1),

@@ -181,7 +181,7 @@ pub fn replay_for_signature(
             heartbeat();
             if let Some(signature) = signature {
                 // The migration of a capsule can add a parameter to the name of its system.
-                let signature = Signature { system: capsule.plan.system_name().to_owned(), ..signature };
+                let signature = Signature { system: capsule.plan.system.clone(), ..signature };
                 let trigger = read_from_run_dir(file, &capsule).filter(|trigger| trigger.signature == signature);
                 let operations = trigger.map_or_default(|trigger| trigger.operations);
                 let effects = bug::read_results(file, &capsule).map_or_default(|results| results.effects);

@@ -9,7 +9,8 @@ use crate::registry::Registry;
 #[test]
 fn a_panic_in_the_search_is_an_error_of_the_search() {
     let config = Config {
-        system: "crdt@linearizable".into(),
+        system: "crdt".into(),
+        model: Some(crate::model::Model::LINEARIZABLE),
         workload: "retarget".into(),
         nemesis: "none".into(),
         time_limit: Duration::from_secs(2),

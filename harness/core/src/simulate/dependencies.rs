@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use crate::plan::case::Case;
-use crate::system_name::SystemName;
 pub(super) use interposed::{has_stuck_job, run_deterministically};
 
 /// Calls `run` if `case` is the first run of its system, and discards the result unless it is an error.
@@ -16,7 +15,7 @@ pub(super) fn warm_up<T, E>(case: &Case, run: impl FnOnce() -> Result<T, E>) -> 
 
     let mut result = Ok(());
     if are_deterministic() {
-        let system = SystemName::parse(case.system.name).base;
+        let system = case.system.base_name();
         let warm_up = WARM_UPS.lock().expect("the mutex is not poisoned").entry(system).or_default().clone();
         warm_up.get_or_init(|| result = run().map(drop));
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use maud::{Html, html};
-use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::describe_values;
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{REGION, TIMEOUT};
@@ -75,7 +74,7 @@ fn render_settings(playground: &Playground, scenario: &PageState) -> Html {
             }
             p.about { "Type parameters as name=value, separated by spaces, such as r=1 w=2." }
             dl {
-                @let designs = scenario.systems.iter().filter_map(|system| playground.registry.design(SystemName::parse(system.name).base));
+                @let designs = scenario.systems.iter().filter_map(|system| playground.registry.design(system.base_name()));
                 @let parameters = designs.flat_map(|design| design.parameters).filter(|parameter| parameter.name != REGION.name);
                 @for parameter in parameters.chain([&TIMEOUT]) {
                     dt { (parameter.name) }
@@ -89,7 +88,7 @@ fn render_settings(playground: &Playground, scenario: &PageState) -> Html {
 fn design_choice(playground: &Playground, scenario: &PageState, position: usize) -> Html {
     let registry = &playground.registry;
     let (field, label) = [("first", "Design"), ("second", "Compare with")][position];
-    let chosen = scenario.systems.get(position).map_or("", |system| SystemName::parse(system.name).base);
+    let chosen = scenario.systems.get(position).map_or("", |system| system.base_name());
     let is_free = position == 0 && scenario.saved.is_none();
     let current_workload = scenario.workload(playground).ok();
     let workloads = if is_free { vec![&RETARGET, &PING] } else { Vec::from_iter(current_workload) };

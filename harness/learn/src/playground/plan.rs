@@ -68,7 +68,7 @@ fn edit_saved_run(SavedRun { plan, removed }: &SavedRun, generated: &Case) -> Pl
         script.retain(|_| is_kept());
     }
     // The playground shows every anomaly, and its verdict is about the design's own guarantee.
-    plan.system = plan.system_name().to_owned();
+    plan.model = None;
     if plan.system == generated.system.name {
         return plan;
     }

@@ -73,7 +73,7 @@ impl PageState {
         let saved = query.get("saved").map(|removed| SavedRun::parse(playground, removed)).transpose()?;
         let saved_plan = saved.as_ref().map(|saved| &saved.plan);
         let first_name = (challenge.map(|challenge| challenge.system).or(query.get("system")))
-            .or(saved_plan.map(Plan::system_name))
+            .or(saved_plan.map(|plan| plan.system.as_str()))
             .unwrap_or(DEFAULT_SYSTEM);
         let names = [first_name].into_iter().chain(query.get("versus"));
         let systems = names.map(|name| playground.registry.system(name).map_err(BadRequest::new));

@@ -10,6 +10,7 @@ use netsplit_core::config::ProgramCluster;
 use super::*;
 use crate::config_types::NodeProgram;
 use crate::view::{ClusterView, RunContext};
+use netsplit_core::model::Model;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
@@ -180,10 +181,9 @@ fn a_weaker_model_gives_replicas_time_to_converge() {
     let cluster = parse_cluster("command = 'a'\n[set]\nadd.put = '/{value}'\nread.get = '/'");
     let registry = Registry::builtin().with_cluster(&cluster);
     let defaults = Config::for_first_system(&registry).unwrap();
-    for (model, settle_ms) in [("", 1000), ("@durable", 1000), ("@eventual", 30_000)] {
-        let config =
-            Config { system: format!("{}{model}", defaults.system), nemesis: "none".into(), ..defaults.clone() };
-        assert_eq!(Case::generate(0, &config, &registry).unwrap().quiet_ms, settle_ms, "{model}");
+    for (model, settle_ms) in [(None, 1000), (Some(Model::Durable), 1000), (Some(Level::Eventual.into()), 30_000)] {
+        let config = Config { model, nemesis: "none".into(), ..defaults.clone() };
+        assert_eq!(Case::generate(0, &config, &registry).unwrap().quiet_ms, settle_ms, "{model:?}");
     }
 }
 

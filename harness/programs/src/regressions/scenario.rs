@@ -76,6 +76,7 @@ pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfi
     let logins = planned_actions(stored).map(|action| action.client as usize);
     let config = Config {
         system: stored.system.clone(),
+        model: stored.model,
         workload: stored.workload.clone(),
         nemesis: "none".into(),
         nodes: node_count(stored, new),

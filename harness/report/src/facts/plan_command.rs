@@ -51,6 +51,7 @@ pub(super) fn infer_config(case: &Case) -> Option<Config> {
     let rate_for = |gap_count: u64| u32::try_from((gap_count * 1000 + active_ms / 2) / active_ms.max(1)).ok();
     let config = Config {
         system: case.plan.system.clone(),
+        model: case.model,
         workload: case.workload.name.into(),
         nemesis: case.nemesis.clone(),
         nodes: case.deployment().count_scalable_nodes(&case.nodes),

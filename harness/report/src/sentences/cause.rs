@@ -2,7 +2,6 @@
 
 use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_core::judge::claims::is_trade_off;
-use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::parameters::Domain;
 
 use super::programs::checks::{self, FailedCheck};
@@ -64,7 +63,7 @@ fn describe_flaw(context: &ReportContext<'_>) -> Option<String> {
         }
         Change::Setting { parameter, from, .. } => Some(format!("The violation needs `{}={from}`.", parameter.name)),
         Change::Remedy(_, Some(bug)) => {
-            let is_inherited = bug.system != SystemName::parse(system.name).base;
+            let is_inherited = bug.system != system.base_name();
             let origin = if is_inherited { format!(", as in {}", bug.system) } else { String::new() };
             let kind = if is_trade_off(bug.system) { KNOWN_COST } else { "This variant has a deliberate bug" };
             Some(format!("{kind}{origin}: {}.", bug.description))

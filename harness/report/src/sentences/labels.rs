@@ -24,7 +24,7 @@ impl ReportContext<'_> {
         let plan = &self.case.plan;
         format!(
             "{} · {} · {} · seed {}",
-            plan.system_name(),
+            plan.system,
             plan.workload,
             formatting::truncate(&plan.nemesis.replace(',', "+")),
             plan.seed

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::Kind;
+use netsplit_core::model::Model;
 
 use crate::Report;
 use crate::facts::account::{self, FactKind};
@@ -77,8 +78,9 @@ fn cause_of_whole_run(config: &Config, seed: u64) -> String {
 }
 
 fn linearizable(system: &str, workload: &str, nemesis: &str) -> Config {
-    let (system, workload, nemesis) = (format!("{system}@linearizable"), workload.into(), nemesis.into());
-    Config { system, workload, nemesis, time_limit: Duration::from_secs(10), ..Config::default() }
+    let (system, workload, nemesis) = (system.into(), workload.into(), nemesis.into());
+    let model = Some(Model::LINEARIZABLE);
+    Config { system, model, workload, nemesis, time_limit: Duration::from_secs(10), ..Config::default() }
 }
 
 #[test]

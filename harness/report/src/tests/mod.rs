@@ -48,6 +48,7 @@ fn sample_plan() -> Plan {
         format: crate::plan::FORMAT,
         seed: 7,
         system: "redis".into(),
+        model: None,
         workload: "register".into(),
         nemesis: "crash".into(),
         redis: RedisKind::Embedded,

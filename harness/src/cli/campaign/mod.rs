@@ -17,7 +17,6 @@ use netsplit_campaign::specification::spec::{Cell, Spec};
 use netsplit_core::model::Model;
 use netsplit_core::plan::default_mix::campaign_nemeses;
 use netsplit_core::registry::Registry;
-use netsplit_core::system_name::SystemName;
 use netsplit_core::text::format_count;
 use netsplit_input::suggestions::find_line_with_string;
 use netsplit_input::untrusted;
@@ -212,7 +211,7 @@ fn restore_default_scenarios(spec: &mut Spec, saved: &Spec, registry: &Registry,
         spec.cells.iter().any(|other| other.system == cell.system && other.workload == cell.workload)
     };
     let was_default = |cell: &Cell| {
-        let system = registry.system(SystemName::parse(&cell.system).variant);
+        let system = registry.system(cell.system_name());
         has_default_faults
             && system.is_ok_and(|system| campaign_nemeses(system).contains(&cell.nemesis))
             && has_workload_of(spec, cell)

@@ -11,6 +11,7 @@ use netsplit_core::judge::Signature;
 use netsplit_core::pipeline::Frequency;
 use netsplit_core::registry::Registry;
 use netsplit_core::shrink::with_experiments;
+use netsplit_core::system_name;
 use netsplit_core::text::format_count;
 use netsplit_learn::lessons::{self, LESSONS_DIR};
 use netsplit_learn::matrix::aggregate::Aggregate;
@@ -159,7 +160,8 @@ fn regenerate_counterexample(
     let trial = with_experiments(trial, &Signature { system, checker, anomaly }).map_err(CliError::internal)?;
     let parse_count = |column| row.text(column).parse().unwrap_or_default();
     let frequency = Frequency { alike: parse_count("alike"), runs: parse_count("runs") };
-    let cell = Cell::new(&trial.case.plan.system, row.text("workload"), row.text("nemesis"));
+    let system = system_name::with_model(&trial.case.plan.system, trial.case.model);
+    let cell = Cell::new(&system, row.text("workload"), row.text("nemesis"));
     let command = scope
         .run_params(&cell, 0)
         .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed.saturating_add(frequency.runs)));

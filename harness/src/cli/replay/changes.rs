@@ -80,8 +80,8 @@ fn change_cluster(case: Case, change: impl FnOnce(&mut ProgramCluster) -> Result
     let Some(mut cluster) = case.plan.cluster.clone() else { return Ok(case) };
     change(&mut cluster)?;
     // By default, a system is named after its program, which may have changed.
-    if cluster.system().name != case.system_name() {
-        cluster.name = Some(case.system_name().to_owned());
+    if cluster.system().name != case.plan.system {
+        cluster.name = Some(case.plan.system.clone());
     }
     if is_approved(&case) {
         cluster.allow();

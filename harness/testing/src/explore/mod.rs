@@ -20,7 +20,6 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::Workload;
 
@@ -156,7 +155,7 @@ impl Exploration {
     /// assert_eq!(failure.signature.to_string(), "crdt/linearizable/stale-read");
     /// ```
     pub fn model(mut self, model: Level) -> Exploration {
-        self.config.system = SystemName::parse(&self.config.system).with_model(Some(model.into()));
+        self.config.model = Some(model.into());
         self
     }
 
@@ -171,7 +170,7 @@ impl Exploration {
     /// assert_eq!(failure.signature.to_string(), "crdt/durable/lost");
     /// ```
     pub fn durable(mut self) -> Exploration {
-        self.config.system = SystemName::parse(&self.config.system).with_model(Some(model::Model::Durable));
+        self.config.model = Some(model::Model::Durable);
         self
     }
 
@@ -298,7 +297,7 @@ impl Exploration {
     fn run_regression_tests(&self) -> Option<TestFailure> {
         let files = regressions::list_capsules(&self.regressions_dir);
         let files = files.unwrap_or_else(|error| panic!("cannot read {}: {error}", self.regressions_dir.display()));
-        let system = SystemName::parse(&self.config.system).variant;
+        let system = self.config.system.as_str();
         let is_own = |(name, workload): (String, String)| {
             name == system
                 && (workload == self.config.workload || self.is_exhaustive && self.registry.workload(&workload).is_ok())

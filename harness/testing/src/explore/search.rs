@@ -14,7 +14,7 @@ impl Exploration {
     pub(super) fn search(&self, seed: u64) -> Result<ExplorationResult, SearchError> {
         let generate = |config: &Config| Case::generate(seed, config, &self.registry);
         let sample = generate(&self.config)?;
-        let workloads = workloads_for_model(&self.registry, sample.system, sample.model());
+        let workloads = workloads_for_model(&self.registry, sample.system, sample.model);
         let families = choose_families(&sample, self.named_faults.as_deref())?;
 
         let search = Search::new(&self.config, &workloads, &families, &generate)?;

@@ -284,6 +284,11 @@ impl System {
         }
     }
 
+    /// Returns the name without parameters, which is `quorum` for `quorum:r=1`.
+    pub fn base_name(&self) -> &'static str {
+        self.name.split_once(':').map_or(self.name, |(base, _)| base)
+    }
+
     /// Returns the strongest claim that applies under all of these fault families, or `None` if no claim covers them
     /// all.
     pub fn claim_under(&self, families: &[&str]) -> Option<&'static Claim> {

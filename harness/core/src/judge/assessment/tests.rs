@@ -12,10 +12,13 @@ use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
+use crate::system_name::SystemName;
 
 fn run_in(registry: &Registry, system: &str, workload: &str, nemesis: &str) -> Trial {
+    let SystemName { variant, model, .. } = SystemName::parse(system);
     let config = Config {
-        system: system.into(),
+        system: variant.into(),
+        model,
         workload: workload.into(),
         nemesis: nemesis.into(),
         nodes: 3,
@@ -75,7 +78,7 @@ fn a_preset_is_its_parameters_and_a_model() {
     let mut count = 0;
     for (preset, parameters) in presets {
         let selection = crate::selection::Selection::new(&registry, preset, None, Config::default().latency).unwrap();
-        let by_name = run(&selection.system(), "retarget", "partition,crash");
+        let by_name = run(&selection.campaign_name(), "retarget", "partition,crash");
         let by_parameters = run(&format!("{parameters}@linearizable"), "retarget", "partition,crash");
 
         assert_eq!(by_name.results.verdicts, by_parameters.results.verdicts, "{preset}");

@@ -25,7 +25,6 @@ use super::{default_duration, default_load};
 use crate::plan::Config;
 use crate::plan::faults::planner;
 use crate::registry::Registry;
-use crate::system_name::SystemName;
 
 /// The settings that a command gives. The seed chooses the others.
 #[derive(Clone, Debug, Default)]
@@ -69,7 +68,7 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
     let rng = &mut labeled_rng(seed, "default faults");
 
     // Consecutive seeds rotate through the workloads that can test the model.
-    let turn = WorkloadTurn::new(registry, system, seed, given, SystemName::parse(&base.system).model);
+    let turn = WorkloadTurn::new(registry, system, seed, given, base.model);
 
     // They rotate through the main faults in a cycle of another length, so that every pair occurs.
     let scope = FaultScope::new(registry, system, seed > 0 && rng.random_ratio(6, 10));

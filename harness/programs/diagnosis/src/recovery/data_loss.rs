@@ -31,7 +31,7 @@ fn allowed_loss(plan: &Plan, chosen: Option<Model>) -> Option<Duration> {
 
 /// Returns the indices of the completions in `history` that [`relax_history`] changes, in ascending order.
 pub fn excused_completions(plan: &Plan, history: &History) -> Vec<u64> {
-    let Some(max_loss) = allowed_loss(plan, plan.model()) else { return Vec::new() };
+    let Some(max_loss) = allowed_loss(plan, plan.model) else { return Vec::new() };
     let relaxed_history = forget_recent_operations(history, max_loss, &data_stores(plan));
     let pairs = history.events().zip(relaxed_history.events());
     pairs.filter(|(original, relaxed)| original.kind != relaxed.kind).map(|(original, _)| original.index).collect()
