@@ -110,6 +110,28 @@ fn batched_replication_becomes_a_parameter_only_in_format_4() {
 }
 
 #[test]
+fn disks_keep_their_speed_and_equal_disks_of_ordinary_speed_are_not_a_fault() {
+    let files = StoredFiles::copy("21bc792");
+    let path = files.path("capsules/redis-failover-wait.json");
+    let mut capsule = read_json(&path);
+    let hosts = Capsule::read(&path, &Registry::builtin()).unwrap().1.cluster().hosts();
+
+    for (first_ms, others_ms, slow_count) in
+        [(1, Some(1), 0), (29, Some(29), 0), (30, Some(30), hosts.len()), (80, Some(1), 1), (20, None, 1)]
+    {
+        let syncs_ms = || hosts.iter().zip([Some(first_ms)].into_iter().chain(std::iter::repeat(others_ms)));
+        capsule["plan"]["syncs_ms"] = syncs_ms().filter_map(|(host, ms)| Some((host.clone(), ms?))).collect();
+        fs::write(&path, capsule.to_string()).unwrap();
+        let (_, case) = Capsule::read(&path, &Registry::builtin()).unwrap();
+
+        assert_eq!(case.syncs_ms.len(), slow_count, "{first_ms} and {others_ms:?}");
+        for (host, ms) in syncs_ms() {
+            assert_eq!(case.sync_latency(host).as_millis(), u128::from(ms.unwrap_or(6_u32)), "{host}");
+        }
+    }
+}
+
+#[test]
 fn a_regression_test_recognizes_its_bug_after_its_system_gains_a_parameter() {
     let files = StoredFiles::copy("21bc792");
     let mut capsule = read_json(&files.path("capsules/redis-failover-wait.json"));

@@ -70,7 +70,8 @@ fn run_simplest(case: &Case, anomaly: &Anomaly) -> Result<Trial, MeasureError> {
         let links = focused.latencies.chunk_by(|a, b| a.a == b.a && a.b == b.b);
         let latencies = links.map(|choices| choices[choices.len() / 2].clone()).collect();
         let tick_ms = if focused.settings().has_expensive_runs { focused.tick_ms } else { TICK_MS };
-        plans.extend([Plan { tick_ms, latencies, ..focused.plan.clone() }, focused.plan]);
+        plans.push(Plan { tick_ms, latencies, ..focused.plan.clone() });
+        plans.push(focused.plan);
     }
     plans.push(case.plan.clone());
 

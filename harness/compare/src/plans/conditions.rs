@@ -121,11 +121,7 @@ pub(super) fn set_links_and_disks(
     if reports_times && (settings.regions.is_some() || settings.disk_sync.is_some()) {
         case.plan.tick_ms = 1;
     }
-    if let Some(sync_ms) = settings.sync_ms() {
-        for host in case.cluster().hosts() {
-            case.plan.syncs_ms.entry(host).or_insert(sync_ms);
-        }
-    }
+    case.plan.normal_sync_ms = settings.sync_ms();
 }
 
 /// Gives every link the whole range of latencies, so that a median describes the design and not the links of one seed.

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | Formats 4 to 12 | The same fields. A field that the format lacks has its default value. |
 //! | A model after the system's name, as in `crdt@linearizable` | The field `model` |
+//! | An entry in `syncs_ms` for every host, up to format 12 | The lowest becomes `normal_sync_ms`, if it is below 30 ms. |
 //! | The capsule's `engine`, which only real programs had | `simulator`, whose numbers continue those of `engine` |
 //! | `redis-failover` with `wait`, in format 4 | The parameter `replication=batch` |
 //! | A config file without a `date`, in format 4 | `retry = "never"` |
@@ -20,7 +21,7 @@ use super::Capsule;
 use crate::config::ProgramCluster;
 use crate::config::clients::Retry;
 use crate::config::request::{ProtocolCall, Request};
-use crate::plan::{FORMAT, Plan};
+use crate::plan::{CLIENTS, FORMAT, Plan};
 use crate::system_name::SystemName;
 
 /// The formats that this version reads.
@@ -30,6 +31,9 @@ pub const READABLE_FORMATS: RangeInclusive<u32> = 4..=FORMAT;
 pub(super) fn upgrade(capsule: &mut Capsule) {
     if capsule.plan.model.is_none() {
         separate_model(&mut capsule.plan);
+    }
+    if capsule.plan.format <= 12 {
+        separate_normal_disks(&mut capsule.plan);
     }
     if capsule.plan.format == 4 {
         keep_batched_replication(capsule);
@@ -46,6 +50,17 @@ fn separate_model(plan: &mut Plan) {
     let SystemName { variant, model, .. } = SystemName::parse(&plan.system);
     plan.model = model;
     plan.system = variant.to_owned();
+}
+
+fn separate_normal_disks(plan: &mut Plan) {
+    /// No nemesis made a disk slow with a shorter latency.
+    const MIN_SLOW_SYNC_MS: u64 = 30;
+
+    let linked_hosts = plan.latencies.iter().flat_map(|link| [&link.a, &link.b]).filter(|host| *host != CLIENTS);
+    if plan.nodes.iter().chain(linked_hosts).all(|host| plan.syncs_ms.contains_key(host)) {
+        plan.normal_sync_ms = plan.syncs_ms.values().copied().min().filter(|ms| *ms < MIN_SLOW_SYNC_MS);
+        plan.syncs_ms.retain(|_, ms| Some(*ms) != plan.normal_sync_ms);
+    }
 }
 
 fn keep_batched_replication(capsule: &mut Capsule) {

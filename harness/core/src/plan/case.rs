@@ -19,7 +19,6 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 use crate::deployment::{ClientRun, NodeKind};
 use crate::hooks::{Hooks, Threshold};
 use crate::model::{self, Model};
-use crate::plan::disks::NormalDisks;
 use crate::plan::faults::planner;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
@@ -206,7 +205,7 @@ impl Case {
         if !self.dead.is_empty() {
             families.insert("crash");
         }
-        if !NormalDisks::of(self).slow_hosts(self).is_empty() {
+        if !self.syncs_ms.is_empty() {
             families.extend(UNEVEN_DISKS.families);
         }
         families.into_iter().collect()
@@ -263,17 +262,20 @@ impl Case {
     /// Returns the fsync latency of the disk on `host`.
     #[doc(hidden)]
     pub fn sync_latency(&self, host: &str) -> Duration {
-        self.syncs_ms.get(host).map_or(DEFAULT_SYNC_LATENCY, |ms| Duration::from_millis(*ms))
+        self.syncs_ms.get(host).map_or(self.normal_sync_latency(), |ms| Duration::from_millis(*ms))
+    }
+
+    fn normal_sync_latency(&self) -> Duration {
+        self.normal_sync_ms.map_or(DEFAULT_SYNC_LATENCY, Duration::from_millis)
     }
 
     /// Describes the disks that are slower than normal, or returns `None` if there are none.
     #[doc(hidden)]
     pub fn describe_slow_disks(&self) -> Option<String> {
-        let normal_disks = NormalDisks::of(self);
         let disk_descriptions: Vec<String> =
-            normal_disks.slow_hosts(self).iter().map(|host| format!("{} ms on {host}", self.syncs_ms[host])).collect();
+            self.syncs_ms.iter().map(|(host, ms)| format!("{ms} ms on {host}")).collect();
         let others_suffix = if disk_descriptions.len() < self.nodes.len() {
-            format!(", {} ms on the other nodes", normal_disks.sync_ms())
+            format!(", {} ms on the other nodes", self.normal_sync_latency().as_millis())
         } else {
             String::new()
         };

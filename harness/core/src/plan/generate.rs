@@ -102,6 +102,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         finale_nodes: phases.final_nodes,
         swarm: faults.swarm,
         schedule: faults.schedule,
+        normal_sync_ms: None,
         syncs_ms: faults.fsync_latencies_ms,
         dead: faults.dead_nodes,
     };

@@ -4,7 +4,6 @@
 mod backoff;
 pub mod case;
 pub mod default_mix;
-pub(crate) mod disks;
 mod events;
 pub mod faults;
 mod generate;
@@ -204,8 +203,10 @@ pub struct Plan {
     pub tick_ms: u64,
     /// The latency of every link. If a link has several entries, each message gets a random one of them.
     pub latencies: Vec<Latency>,
-    /// The fsync latency of each host whose disk differs from the default. These disks count as slow, unless every host
-    /// has an entry and the lowest is below 30 ms. The lowest entry is then the normal latency.
+    /// The fsync latency of the disks that are not slow, if it is not [`DEFAULT_SYNC_LATENCY`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub normal_sync_ms: Option<u64>,
+    /// The fsync latency of each host whose disk is slow. These disks belong to the `slow` fault family.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub syncs_ms: BTreeMap<String, u64>,
     /// The time at which the main phase ends.
@@ -263,6 +264,9 @@ pub enum BadConfig {
     #[error("{0}")]
     Inconsistent(String),
 }
+
+/// The limit on the fsync latency of a disk.
+const MAX_SYNC_MS: u64 = 60_000;
 
 /// The delay before a client retries a final read.
 pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
@@ -400,7 +404,10 @@ impl Plan {
                 ));
             }
         }
-        if let Some((host, ms)) = self.syncs_ms.iter().find(|(host, ms)| !hosts.contains(host) || **ms > 60_000) {
+        if let Some(ms) = self.normal_sync_ms.filter(|ms| *ms > MAX_SYNC_MS) {
+            return Err(format!("the fsync latency of {ms} ms is invalid: the limit is 60 s"));
+        }
+        if let Some((host, ms)) = self.syncs_ms.iter().find(|(host, ms)| !hosts.contains(host) || **ms > MAX_SYNC_MS) {
             return Err(format!(
                 "the fsync latency of {ms} ms on `{}` is invalid: the host must exist, and the limit is 60 s",
                 host.escape_debug()

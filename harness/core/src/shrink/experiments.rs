@@ -13,7 +13,6 @@ use super::oracle::ExperimentSpec;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
-use crate::plan::disks::NormalDisks;
 use crate::simulate::SimulationError;
 
 /// The maximum number of faults to examine. A shrunk run normally has fewer.
@@ -53,7 +52,7 @@ pub(super) fn confirm_faults(search: &mut Search<'_>) -> Result<Vec<Experiment>,
 pub(super) fn run_removals(search: &Search<'_>) -> Result<Vec<Experiment>, SimulationError> {
     let plan = search.plan();
     let faults = plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without));
-    let has_slow_disks = !NormalDisks::of(&search.trial.case).slow_hosts(plan).is_empty();
+    let has_slow_disks = !plan.syncs_ms.is_empty();
     let changes = faults.chain(has_slow_disks.then_some((None, Change::UsualDisks)));
     let specs: Vec<_> = changes.map(|(id, change)| (id, change, without_fault(search, id))).collect();
     search.oracle.run_experiment_batch(&specs)
@@ -78,11 +77,10 @@ pub(super) fn add_weaker_faults(
 /// Returns the plan without the fault `step_id`, or without its slow disks if that is `None`.
 fn without_fault(search: &Search<'_>, step_id: Option<u32>) -> Plan {
     let mut plan = search.plan().clone();
-    if step_id.is_none() {
-        let normal_disks = NormalDisks::of(&search.trial.case);
-        return normal_disks.restore(&plan, &normal_disks.slow_hosts(&plan));
+    match step_id {
+        Some(id) => plan.schedule.retain(|step| step.id != id),
+        None => plan.syncs_ms.clear(),
     }
-    plan.schedule.retain(|step| Some(step.id) != step_id);
     plan
 }
 

@@ -130,7 +130,8 @@ pub(super) fn keep_keys(search: &mut Search<'_>) -> Result<(), SimulationError> 
     let mut candidates = Vec::new();
     for Focus { named, on_keys } in Focus::list(search) {
         let faults = nearby_faults(search, &named);
-        candidates.extend([with_schedule(&on_keys, &faults), on_keys]);
+        candidates.push(with_schedule(&on_keys, &faults));
+        candidates.push(on_keys);
     }
     accept_first_smaller(search, candidates).map(drop)
 }

@@ -30,7 +30,7 @@ pub fn drop_nodes(search: &mut Search<'_>) -> Result<(), SimulationError> {
             .iter()
             .rev()
             .filter(|node| find_replacement(&plan, node).is_some())
-            .flat_map(|node| [without_node(&plan, node), without_node_reassigning_requests(&plan, node)])
+            .flat_map(|node| vec![without_node(&plan, node), without_node_reassigning_requests(&plan, node)])
             .filter(|candidate| has_live_majority(candidate) || !has_live_majority(&plan));
         if search.try_candidates(candidates)?.is_none() {
             return Ok(());

@@ -5,7 +5,6 @@ use netsplit_workloads::Workload;
 
 use super::Search;
 use super::passes::{pin_to_recorded_times, truncate_plan};
-use crate::plan::disks::NormalDisks;
 use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 
@@ -128,10 +127,13 @@ fn reset_latencies(search: &mut Search<'_>) -> Result<(), SimulationError> {
 
 /// Resets as many slow disks as possible to the normal sync time.
 fn reset_disks(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let normal_disks = NormalDisks::of(&search.trial.case);
     super::ddmin::ddmin(
         search,
-        |plan| normal_disks.slow_hosts(plan),
-        |plan, hosts: &[String]| normal_disks.restore(plan, hosts),
+        |plan| plan.syncs_ms.keys().cloned().collect(),
+        |plan, hosts: &[String]| {
+            let mut plan = plan.clone();
+            plan.syncs_ms.retain(|host, _| !hosts.contains(host));
+            plan
+        },
     )
 }

@@ -90,7 +90,7 @@ pub(super) fn tidy_up(search: &mut Search<'_>) -> Result<(), SimulationError> {
         actions::remove_unused_client_setups(&mut plan);
     }
     let current_plan = search.plan().clone();
-    let candidates = [shift_to_start(search, &plan), plan].into_iter().filter(|plan| *plan != current_plan);
+    let candidates = vec![shift_to_start(search, &plan), plan].into_iter().filter(|plan| *plan != current_plan);
     search.try_candidates(candidates).map(drop)
 }
 

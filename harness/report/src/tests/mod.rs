@@ -56,6 +56,7 @@ fn sample_plan() -> Plan {
         nodes: vec!["n1".into(), "n2".into()],
         tick_ms: 5,
         latencies: Vec::new(),
+        normal_sync_ms: None,
         syncs_ms: BTreeMap::new(),
         length_ms: 2000,
         quiet_ms: 500,
