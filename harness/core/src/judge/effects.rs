@@ -204,7 +204,7 @@ impl StepContext<'_> {
                 let (from, to) = (&*hosts[usize::from(message.from)], &*hosts[usize::from(message.to)]);
                 message.what == MessageEvent::Send
                     && link_filter(from, to)
-                    && message.time() + self.plan.min_latency(from, to) > Duration::from_millis(from_ms)
+                    && message.time() + self.plan.min_latency(from, to) >= Duration::from_millis(from_ms)
                     && !live_connections.contains(&connection_of(message))
             };
             let recent_messages = &messages[index_at(from_ms.saturating_sub(max_latency_ms))..index_at(from_ms)];
