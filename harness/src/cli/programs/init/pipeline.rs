@@ -46,7 +46,8 @@ impl Pipeline {
             Service::Gitlab if root.join(".gitlab-ci.yml").exists() => (
                 ".gitlab/netsplit.yml",
                 gitlab_template,
-                "add `include: .gitlab/netsplit.yml` and a `test` stage to .gitlab-ci.yml, and create a nightly pipeline schedule",
+                "add `include: .gitlab/netsplit.yml` and a `test` stage to .gitlab-ci.yml, and create a nightly \
+                 pipeline schedule. The regression tests join your merge request pipelines, but start none",
             ),
             Service::Gitlab => {
                 (".gitlab-ci.yml", gitlab_template, "commit both files, and create a nightly pipeline schedule")
