@@ -186,8 +186,8 @@ impl StepContext<'_> {
         count
     }
 
-    /// Counts the messages that were still on a matching link when the fault became active, and whose connection then
-    /// delivered nothing while it lasted.
+    /// Counts the messages on matching links that were sent before the fault became active and were due while it lasted,
+    /// if their connection delivered nothing in that time.
     fn count_intercepted(&self, link_filter: impl Fn(&str, &str) -> bool) -> u64 {
         let MessageLog { hosts, messages } = &self.recording.record;
         let index_at = |ms: u64| messages.partition_point(|message| message.time_ns < ms * 1_000_000);
@@ -196,15 +196,16 @@ impl StepContext<'_> {
 
         let mut count = 0;
         for (from_ms, to_ms) in self.step.active_intervals(self.plan.length_ms) {
-            let later_messages = &messages[index_at(from_ms)..index_at(to_ms)];
-            let deliveries = later_messages.iter().filter(|message| message.what == MessageEvent::Deliver);
+            let period = Duration::from_millis(from_ms)..Duration::from_millis(to_ms);
+            let messages_in_period = &messages[index_at(from_ms)..index_at(to_ms)];
+            let deliveries = messages_in_period.iter().filter(|message| message.what == MessageEvent::Deliver);
             let live_connections: BTreeSet<_> = deliveries.map(connection_of).collect();
 
             let is_intercepted = |message: &&Message| {
                 let (from, to) = (&*hosts[usize::from(message.from)], &*hosts[usize::from(message.to)]);
                 message.what == MessageEvent::Send
                     && link_filter(from, to)
-                    && message.time() + self.plan.min_latency(from, to) >= Duration::from_millis(from_ms)
+                    && period.contains(&(message.time() + self.plan.min_latency(from, to)))
                     && !live_connections.contains(&connection_of(message))
             };
             let recent_messages = &messages[index_at(from_ms.saturating_sub(max_latency_ms))..index_at(from_ms)];
