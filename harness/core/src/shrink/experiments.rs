@@ -12,7 +12,7 @@ use super::Search;
 use super::oracle::ExperimentSpec;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
-use crate::plan::Plan;
+use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 
 /// The maximum number of faults to examine. A shrunk run normally has fewer.
@@ -124,7 +124,7 @@ fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<ExperimentSpec
         let [from, to] = [message.from, message.to].map(|host| &*message_log.hosts[usize::from(host)]);
         let sent_ms = message.time_ns / 1_000_000;
         // A message that is in flight when a partition begins is also dropped or held.
-        let arrival_ms = sent_ms + latency_ms(plan, [from, to]);
+        let arrival_ms = sent_ms + to_millis(plan.min_latency(from, to));
         let is_blocked =
             arrival_ms >= step.at_ms && sent_ms < step.ends_ms() && step.fault.blocks(&impact.hosts, from, to);
         let mentions_operation =
@@ -145,11 +145,6 @@ fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<ExperimentSpec
         ));
     }
     variations
-}
-
-fn latency_ms(plan: &Plan, link: [&str; 2]) -> u64 {
-    let latency = plan.latencies.iter().find(|latency| link.contains(&&*latency.a) && link.contains(&&*latency.b));
-    latency.map_or(plan.tick_ms, |latency| latency.ms)
 }
 
 /// Returns the keys and arguments of the plan's operations. Single characters are excluded because they occur in every
