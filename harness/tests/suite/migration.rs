@@ -125,6 +125,12 @@ fn disks_keep_their_speed_and_equal_disks_of_ordinary_speed_are_not_a_fault() {
         let (_, case) = Capsule::read(&path, &Registry::builtin()).unwrap();
 
         assert_eq!(case.syncs_ms.len(), slow_count, "{first_ms} and {others_ms:?}");
+        assert_eq!(case.families_in_plan().contains(&"slow"), slow_count > 0, "{first_ms} and {others_ms:?}");
+        if slow_count == 1 {
+            let normal_ms = others_ms.unwrap_or(6);
+            let expected = format!("fsync takes {first_ms} ms on {}, {normal_ms} ms on the other nodes", hosts[0]);
+            assert_eq!(case.describe_slow_disks(), Some(expected));
+        }
         for (host, ms) in syncs_ms() {
             assert_eq!(case.sync_latency(host).as_millis(), u128::from(ms.unwrap_or(6_u32)), "{host}");
         }
