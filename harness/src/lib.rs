@@ -73,8 +73,10 @@ pub mod capsule {
 /// Reads a config file for real programs. Pass the result to
 /// [`Registry::with_cluster`](registry::Registry::with_cluster).
 pub mod cluster {
-    pub use netsplit_config::{ProgramCluster, ProgramsNotAllowedError};
+    pub use netsplit_core::simulate::ProgramsNotAllowedError;
+    pub use netsplit_programs::ProgramRegistry;
     pub use netsplit_programs::config::{ConfigFileError, read};
+    pub use netsplit_programs::config_types::ProgramCluster;
 }
 
 /// The items that your own link shortener needs besides the [`prelude`]. `netsplit new --design NAME` writes an example.
@@ -120,7 +122,7 @@ pub mod registry {
 
 /// Renders a run as HTML, Markdown or terminal text.
 pub mod report {
-    pub use netsplit_report::{Frequency, Report, TerminalOptions};
+    pub use netsplit_core::report::{Frequency, Report, TerminalOptions};
 }
 
 /// Reduces a failing plan to a minimal example.

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use netsplit_diagnosis::checks::goals::describe_unreached_marks;
+use netsplit_programs::diagnosis::checks::goals::describe_unreached_marks;
 
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;

@@ -49,13 +49,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use netsplit_core::{
-    builtin, capsule, config, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
-    suggestions, untrusted,
+    builtin, capsule, date, judge, pipeline, plan, real_duration, registry, report, rerun_command, shrink, suggestions,
+    untrusted,
 };
 pub use netsplit_core::{commits, regressions};
-#[cfg(test)]
-use netsplit_programs as _;
-use netsplit_report as report;
 #[cfg(test)]
 use netsplit_systems as _;
 

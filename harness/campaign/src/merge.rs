@@ -45,7 +45,7 @@ pub fn merge(
     }
     let code = read_code(&usable_shards)?;
     let (mut spec, loaded_shards) = read_shards(&usable_shards)?;
-    spec.cluster.iter_mut().for_each(crate::config::ProgramCluster::restore_external_values);
+    spec.cluster.iter_mut().for_each(netsplit_programs::config_types::ProgramCluster::restore_external_values);
     if shard_dirs.iter().any(|shard| is_same_path(shard, output_dir)) {
         let message = format!("{} is one of the shards; choose a different --out", output_dir.display());
         return Err(CampaignError::Unusable(message));

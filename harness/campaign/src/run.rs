@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use netsplit_programs::ProgramRegistry;
+
 pub use crate::event::Event;
 use crate::execution::archives;
 use crate::execution::clock::BudgetClock;
@@ -203,8 +205,8 @@ fn run_regression_tests(
 /// tests the system is responsible for it.
 fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regression {
     let has_lost_config = || {
-        capsule::Capsule::read(file, &crate::registry::Registry::builtin())
-            .is_ok_and(|(capsule, _)| capsule::CHECKOUT.get().lacks_project(&capsule, file))
+        capsule::Capsule::read(file, &crate::registry::Registry::builtin().with_programs())
+            .is_ok_and(|(capsule, _)| netsplit_programs::project::lacks_project(&capsule, file))
     };
     if regression.kept == RegressionStatus::Stale
         && spec.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some())

@@ -30,5 +30,4 @@ pub mod study;
 pub mod table;
 pub mod wording;
 
-use netsplit_core::{judge, pipeline, plan, registry, shrink, simulate};
-use netsplit_report as report;
+use netsplit_core::{judge, pipeline, plan, registry, report, shrink, simulate};

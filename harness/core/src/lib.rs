@@ -49,6 +49,7 @@
 pub mod builtin;
 pub mod capsule;
 pub mod commits;
+pub mod date;
 pub mod deployment;
 pub mod design;
 pub mod exhaustive;
@@ -69,6 +70,7 @@ pub mod real_duration;
 pub mod recording;
 pub mod registry;
 pub mod regressions;
+pub mod report;
 pub mod rerun_command;
 pub mod run_files;
 pub mod selection;
@@ -76,13 +78,16 @@ pub mod selection;
 pub mod settings;
 pub mod shrink;
 pub mod simulate;
+pub mod suggestions;
 pub mod system_name;
 pub mod text;
 mod trial;
+pub mod untrusted;
 #[doc(hidden)]
 pub mod variant;
 
-pub use netsplit_config as config;
-pub use netsplit_input::{date, suggestions, untrusted};
+// The extended suite shares some test files, which therefore name this crate.
+#[cfg(test)]
+extern crate self as netsplit_core;
 #[cfg(test)]
 use netsplit_systems as _;

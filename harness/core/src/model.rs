@@ -78,6 +78,11 @@ impl Model {
         self.level().map_or("durable", word)
     }
 
+    /// Returns the flag that selects the model, with a leading space.
+    pub fn flag(self) -> String {
+        format!(" --model {}", self.word())
+    }
+
     /// Returns the model that has exactly this word.
     pub(crate) fn from_word(word: &str) -> Option<Model> {
         MODELS.into_iter().chain([Level::Fifo.into()]).find(|model| model.word() == word)

@@ -12,9 +12,7 @@ use netsplit_workloads::Workload;
 
 pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, Role};
-use crate::config::built_in::BuiltInServer;
-use crate::config::{ProgramCluster, drills, plugin};
-use crate::deployment::{Deployment, NodeKind};
+use crate::deployment::{Deployment, Loader, NodeKind, PlannedDeployment};
 use crate::hooks::Hooks;
 use crate::model::Model;
 pub use crate::suggestions::UnknownNameError;
@@ -61,8 +59,10 @@ struct Tables {
     designs: Vec<&'static Design>,
     workloads: Vec<&'static Workload>,
     nemeses: Vec<&'static Nemesis>,
-    cluster: Option<ProgramCluster>,
-    builtin_servers: &'static [BuiltInServer],
+    deployment: PlannedDeployment,
+    loader: Option<&'static dyn Loader>,
+    /// Whether the built-in servers of the loader can be run by name.
+    offers_servers: bool,
 }
 
 impl Tables {
@@ -80,7 +80,7 @@ impl Registry {
                 tables.buggy_variants.extend(catalog.buggy_variants);
                 tables.unlisted_systems.extend(catalog.unlisted);
                 tables.designs.extend(catalog.designs);
-                tables.builtin_servers = plugin::built_in_servers();
+                tables.offers_servers = true;
             })
         });
         BUILTIN.clone()
@@ -149,29 +149,36 @@ impl Registry {
         self.0.systems.iter().copied().filter(move |system| !is_builtin(system.name))
     }
 
+    /// Adds the support for real programs. The command line and the tests of `netsplit` do this themselves.
+    #[must_use]
+    pub fn with_loader(self, loader: &'static dyn Loader) -> Registry {
+        self.modify(|tables| tables.loader = Some(loader))
+    }
+
     /// Returns a registry whose only system is `cluster`, and whose workloads are those that the cluster's clients
     /// support.
     #[must_use]
-    pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
-        let overrides = Deployment(Some(cluster)).node_kind().settings().nemesis_overrides;
+    pub fn with_cluster(&self, cluster: &(impl Deployment + Clone)) -> Registry {
+        self.with_deployment(&PlannedDeployment::new(cluster.clone()))
+    }
+
+    /// Returns the registry for runs of `deployment`. It is this registry, unless the deployment has its own system.
+    #[must_use]
+    pub fn with_deployment(&self, deployment: &PlannedDeployment) -> Registry {
+        let Some((system, workloads)) = deployment.own_system() else { return self.clone() };
+
+        let overrides = deployment.node_kind().settings().nemesis_overrides;
         let apply_override = |nemesis: &&'static Nemesis| {
             overrides.iter().find(|replacement| replacement.name == nemesis.name).unwrap_or(nemesis)
         };
-        let nemeses = self.0.nemeses.iter().map(apply_override).collect();
         Registry(Arc::new(Tables {
-            systems: vec![cluster.system()],
-            workloads: cluster.workloads(),
-            nemeses,
-            cluster: Some(cluster.clone()),
+            systems: vec![system],
+            workloads,
+            nemeses: self.0.nemeses.iter().map(apply_override).collect(),
+            deployment: deployment.clone(),
+            loader: self.0.loader,
             ..Tables::default()
         }))
-    }
-
-    /// Returns the registry for runs of `cluster`, or a clone of this registry if there is no cluster.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn with_optional_cluster(&self, cluster: Option<&ProgramCluster>) -> Registry {
-        cluster.map_or_else(|| self.clone(), |cluster| self.with_cluster(cluster))
     }
 
     fn modify(mut self, change: impl FnOnce(&mut Tables)) -> Registry {
@@ -183,15 +190,13 @@ impl Registry {
         self
     }
 
-    /// Returns the cluster of real programs, if this registry was created for a cluster.
-    pub fn cluster(&self) -> Option<&ProgramCluster> {
-        self.0.cluster.as_ref()
+    /// Returns what runs on the nodes of this registry's systems.
+    pub fn deployment(&self) -> &PlannedDeployment {
+        &self.0.deployment
     }
 
-    /// Returns what runs on the nodes of this registry's systems.
-    #[doc(hidden)]
-    pub fn deployment(&self) -> Deployment<'_> {
-        Deployment(self.cluster())
+    pub(crate) fn loader(&self) -> Option<&'static dyn Loader> {
+        self.0.loader
     }
 
     /// Returns the kind of the nodes of this registry's systems.
@@ -200,9 +205,9 @@ impl Registry {
         self.deployment().node_kind()
     }
 
-    /// Returns the built-in configurations for well-known servers, which can be run by name.
-    pub fn builtin_servers(&self) -> &'static [BuiltInServer] {
-        self.0.builtin_servers
+    /// Returns whether the built-in configurations for well-known servers can be run by name.
+    pub fn offers_servers(&self) -> bool {
+        self.0.offers_servers
     }
 
     /// Returns the systems that appear in the main listing.
@@ -304,17 +309,13 @@ impl Registry {
     }
 
     fn registered_system(&self, name: &str) -> Result<&'static System, UnknownNameError> {
-        let known_names = self
-            .0
-            .systems
-            .iter()
-            .map(|system| system.name)
-            .chain(self.0.builtin_servers.iter().map(|server| server.name));
-
         self.find_system(name).ok_or_else(|| {
+            let servers = self.0.loader.filter(|_| self.0.offers_servers).map_or_default(Loader::server_names);
+            let known_names = self.0.systems.iter().map(|system| system.name).chain(servers);
             let is_typo = !did_you_mean(name, known_names.clone()).is_empty();
+
             let error = UnknownNameError::new("system", name, known_names);
-            if plugin::built_in_servers().is_empty() && !is_typo {
+            if self.0.loader.is_none() && !is_typo {
                 return error.with_hint("Servers such as etcd need the Cargo feature `programs`");
             }
             error
@@ -326,16 +327,10 @@ impl Registry {
         find_by_name("workload", name, &self.0.workloads, |workload| workload.name)
     }
 
-    /// Returns whether the drills can be selected by name. No listing and no swarm includes them.
-    #[doc(hidden)]
-    pub fn has_drills(&self) -> bool {
-        self.deployment().application().api.is_some()
-    }
-
     /// Returns the nemesis with this name or alias, such as `kill` for `crash`.
     pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, UnknownNameError> {
-        if let Some(drill) = drills::NEMESES.iter().find(|drill| drill.name == name && self.has_drills()) {
-            return Ok(drill);
+        if let Some(nemesis) = self.deployment().unlisted_nemeses().iter().find(|nemesis| nemesis.name == name) {
+            return Ok(nemesis);
         }
 
         let mut thresholds = self.0.systems.iter().flat_map(|system| &self.hooks(system).thresholds);

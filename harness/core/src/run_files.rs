@@ -1,14 +1,15 @@
-//! Builds the output files of a run. `netsplit-report` renders the reports among them.
+//! Builds the output files of a run.
 
 use std::io;
 use std::path::Path;
 
 use crate::capsule::{self, Capsule, OutputFiles};
-use crate::config::ProgramCluster;
 use crate::judge::Results;
 use crate::judge::assessment::{Anomaly, Assessment};
 use crate::judge::stored::Label;
 use crate::optional_step;
+use crate::report::{self, SavedRun};
+use crate::rerun_command::Launcher;
 use crate::trial::{Frequency, Trial};
 
 /// The files from which the other files of a run can be regenerated.
@@ -25,7 +26,7 @@ impl Trial {
     #[doc(hidden)]
     pub fn save(&self, dir: &Path, files: &OutputFiles) -> io::Result<()> {
         capsule::write_run_dir(dir, files)?;
-        self.case.deployment().get(ProgramCluster::allow_persistently);
+        self.case.deployment.approve_replays();
         capsule::update_latest_link(dir)
     }
 
@@ -49,12 +50,7 @@ impl Trial {
     }
 }
 
-/// The function that renders the HTML and Markdown reports of a run. `netsplit-report` registers it at link time.
-pub struct ReportRenderer(pub fn(&ReportRequest<'_>) -> OutputFiles);
-
-inventory::collect!(ReportRenderer);
-
-/// The input of a [`ReportRenderer`].
+/// The input of the reports that are stored with a run.
 #[derive(Clone, Copy)]
 pub struct ReportRequest<'a> {
     /// The run to describe.
@@ -75,12 +71,22 @@ impl<'a> ReportRequest<'a> {
         ReportRequest { trial, assessment, directory, frequency: None, frequency_command: None }
     }
 
-    /// Returns all files of the run, including the reports. Returns an error if `netsplit-report` is not linked.
+    /// Returns all files of the run, including the reports.
     pub fn files(&self, redis_version: Option<&str>) -> io::Result<OutputFiles> {
-        let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
-        let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
-        let reports = optional_step::attempt("writing the report", || render(self));
+        let reports = optional_step::attempt("writing the report", || self.render());
         serialize(self.trial, self.assessment, reports.unwrap_or_default(), redis_version)
+    }
+
+    fn render(&self) -> OutputFiles {
+        let capsule = self.directory.join("capsule.json");
+        let run = SavedRun::new(self.trial, &Launcher::for_system(self.trial.case.system.name), &capsule);
+
+        let mut context = run.context();
+        context.given_assessment = Some(self.assessment);
+        context.directory = Some(self.directory);
+        context.frequency = self.frequency;
+        context.frequency_command = self.frequency_command;
+        report::files(&context)
     }
 }
 

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use netsplit_input::MAX_NODES;
 use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::parameters::{
@@ -14,7 +13,7 @@ use netsplit_runtime::system::parameters::{
 };
 use netsplit_runtime::system::{LossReason, System};
 
-use crate::deployment::{NodeSettings, Timing};
+use crate::deployment::{MAX_NODES, NodeSettings, Timing};
 use crate::hooks::Hooks;
 use crate::suggestions::unknown_name_message;
 use crate::system_name::PARAMETER_SEPARATOR;

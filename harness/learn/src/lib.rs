@@ -22,6 +22,4 @@ pub mod speed;
 
 use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
 // The tests of the servers page need the built-in servers.
-#[cfg(test)]
-use netsplit_programs as _;
-use netsplit_report as report;
+use netsplit_core::report;

@@ -25,13 +25,14 @@
 //! | [`project`] | Finds a capsule's project on this machine. |
 //! | `regressions` | Applies a regression test to the project's current config. |
 //!
-//! [`netsplit_diagnosis`] checks the recordings.
+//! [`crate::diagnosis`] checks the recordings.
 
 pub mod application;
 pub mod compose;
 pub mod config;
-mod config_types;
+pub mod config_types;
 mod deployment;
+pub mod diagnosis;
 mod exec;
 mod executable;
 #[cfg(test)]
@@ -44,15 +45,16 @@ mod plan;
 mod program_output;
 pub mod project;
 mod regressions;
+mod report;
 mod requests;
 mod secrets;
 pub mod servers;
 mod shrink;
 pub mod simulate;
 mod stdio_protocol;
-mod view;
 pub mod workloads;
 
+pub use deployment::{ProgramRegistry, deployment_of};
 use netsplit_core::{builtin, recording, suggestions, untrusted};
 #[cfg(test)]
 use netsplit_systems as _;

@@ -4,17 +4,20 @@
 //! directory, that path may lead nowhere. [`Capsule::read`] therefore searches for the config file near the capsule and
 //! near the working directory, and updates the plan. Approvals are tied to the directory that was found.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Once, OnceLock};
 
-use netsplit_core::capsule::{Capsule, Checkout};
-use netsplit_core::config::template::Template;
-use netsplit_core::config::{self, ProgramCluster, ProgramDigests};
-use netsplit_core::plan::Plan;
+use netsplit_core::capsule::{Capsule, Provenance, Storage};
+use netsplit_core::deployment::PlannedDeployment;
+use netsplit_core::recording::Recording;
 use netsplit_core::untrusted::sanitize;
 use netsplit_core::{commits, notice};
+use netsplit_processes::Engine;
+
+use crate::config_types::template::Template;
+use crate::config_types::{self, ProgramCluster, ProgramConfig, ProgramDigests, ProgramPlan};
+use crate::diagnosis::records::crashes::format_log_section;
 
 /// The maximum number of a project's files that are looked up to recognize the project.
 const MAX_PROBED_FILES: usize = 200;
@@ -36,45 +39,80 @@ pub fn is_in_checkout(path: &Path) -> bool {
     path.parent() == Some(&cwd) || chosen_dir.is_some_and(|dir| path.starts_with(dir)) || commits::is_tracked(&path)
 }
 
-/// The files of this machine.
-pub(crate) struct LocalCheckout;
-
-impl Checkout for LocalCheckout {
-    /// The files of the checkout are keyed by their path
-    /// relative to the config file's directory, and all other files by their absolute path.
-    fn file_digests(&self, plan: &Plan, files_read: &[PathBuf]) -> ProgramDigests {
-        let dirs =
-            plan.deployment().get(|cluster| Some((cluster.checkout_dir()?, cluster.config_dir().canonicalize().ok()?)));
-        let name_and_digest = |path: &PathBuf| {
-            let (name, path) = match &dirs {
-                Some((checkout_dir, config_dir)) if path.starts_with(checkout_dir) => {
-                    let path = comparable_file(path)?;
-                    (relative_path(config_dir, &path), path)
-                }
-                _ => (path.clone(), path.clone()),
-            };
-            Some((name.to_str()?.to_owned(), digest_of_regular_file(&path)?))
-        };
-        plan.deployment().without_secret_files(files_read.iter().filter_map(name_and_digest).collect())
+impl Storage for ProgramCluster {
+    fn config(&self) -> Option<&dyn erased_serde::Serialize> {
+        Some(self)
     }
 
-    fn restore(&self, capsule: &mut Capsule, path: &Path, search_paths: BTreeMap<String, String>) {
-        locate_project(capsule, path);
-        let Some(cluster) = &mut capsule.plan.cluster else { return };
+    fn without_secrets(&self) -> Option<PlannedDeployment> {
+        Some(PlannedDeployment::new(self.without_external_values()))
+    }
+
+    fn restore(&self, capsule: &mut Capsule, path: &Path) {
+        let mut cluster = self.clone();
+        locate_project(&mut cluster, capsule, path);
         cluster.restore_external_values();
 
         // If this machine lacks an installed file that the run read, the programs are somewhere else here, so the run
         // uses this machine's `PATH` values instead of the recorded ones.
         let has_files = capsule.files.keys().map(Path::new).all(|path| path.is_relative() || path.exists());
         if has_files && !cluster.application.is_empty() {
-            cluster.application.recorded_search_paths = search_paths;
+            cluster.application.recorded_search_paths =
+                capsule.provenance.as_ref().map_or_default(|provenance| provenance.search_paths.clone());
         }
+        capsule.plan.set_program_config(cluster);
     }
 
-    fn lacks_project(&self, capsule: &Capsule, path: &Path) -> bool {
-        let has_config = capsule.plan.deployment().has(|cluster| cluster.file.is_some());
-        require_project(capsule).is_err() || has_config && find_current_config(capsule, path).is_err()
+    fn stored_program_digests(&self) -> ProgramDigests {
+        self.without_secret_files(self.program_digests())
     }
+
+    fn file_digests(&self, files_read: &[PathBuf]) -> ProgramDigests {
+        self.without_secret_files(file_digests(Some(self), files_read))
+    }
+
+    fn provenance(&self, recording: &Recording) -> Option<Provenance> {
+        Some(Provenance::new(recording, Engine::can_disable_aslr()))
+    }
+
+    fn log_file(&self, recording: &Recording) -> String {
+        log_with_crashes(recording)
+    }
+
+    fn approve_replays(&self) {
+        self.allow_persistently();
+    }
+}
+
+/// Returns the digests of `files_read`. The files of the checkout are keyed by their path relative to the config file's
+/// directory, and all other files by their absolute path.
+pub(crate) fn file_digests(cluster: Option<&ProgramCluster>, files_read: &[PathBuf]) -> ProgramDigests {
+    let dirs = cluster.and_then(|cluster| Some((cluster.checkout_dir()?, cluster.config_dir().canonicalize().ok()?)));
+    let name_and_digest = |path: &PathBuf| {
+        let (name, path) = match &dirs {
+            Some((checkout_dir, config_dir)) if path.starts_with(checkout_dir) => {
+                let path = comparable_file(path)?;
+                (relative_path(config_dir, &path), path)
+            }
+            _ => (path.clone(), path.clone()),
+        };
+        Some((name.to_str()?.to_owned(), digest_of_regular_file(&path)?))
+    };
+    files_read.iter().filter_map(name_and_digest).collect()
+}
+
+/// Returns the log, followed by the crashes and their backtraces.
+pub fn log_with_crashes(recording: &Recording) -> String {
+    if recording.crashes().is_empty() {
+        return recording.log.clone();
+    }
+    recording.log.clone() + &format_log_section(recording.crashes())
+}
+
+/// Returns whether the capsule from `path` needs a project or a config file that is not here.
+pub fn lacks_project(capsule: &Capsule, path: &Path) -> bool {
+    let has_config = capsule.plan.program_config().is_some_and(|cluster| cluster.file.is_some());
+    require_project(capsule).is_err() || has_config && find_current_config(capsule, path).is_err()
 }
 
 /// Returns today's version of the capsule's config file. Unlike a replay, this prefers the working directory to the
@@ -107,12 +145,12 @@ pub(crate) fn find_current_config(capsule: &Capsule, capsule_path: &Path) -> Res
 
 /// Fails if a secret or a value from the environment is not available here.
 pub fn require_external_values(capsule: &Capsule) -> Result<(), String> {
-    let Some(cluster) = &capsule.plan.cluster else { return Ok(()) };
+    let Some(cluster) = capsule.plan.program_config() else { return Ok(()) };
     let names = Vec::from_iter(cluster.missing_external_values());
     if names.is_empty() {
         return Ok(());
     }
-    let advice = config::plugin::program_support().read(&anchor(capsule).unwrap_or_default()).err();
+    let advice = crate::config::read(&anchor(capsule).unwrap_or_default()).err().map(|error| error.to_string());
     Err(format!(
         "the capsule does not store {}, and the project does not provide it now: {}",
         sanitize(&names.join(", "), 300),
@@ -120,8 +158,9 @@ pub fn require_external_values(capsule: &Capsule) -> Result<(), String> {
     ))
 }
 
-/// Points the plan at the project on this machine. The plan stays unchanged if the project is not found.
-fn locate_project(capsule: &mut Capsule, capsule_path: &Path) {
+/// Points `cluster`, the config of `capsule`, at the project on this machine. It stays unchanged if the project is not
+/// found.
+fn locate_project(cluster: &mut ProgramCluster, capsule: &mut Capsule, capsule_path: &Path) {
     static NOTE: Once = Once::new();
     let (Some(recorded), Ok(cwd)) = (anchor(capsule), std::env::current_dir()) else { return };
     let found = match CHOSEN_PROJECT.get() {
@@ -133,7 +172,6 @@ fn locate_project(capsule: &mut Capsule, capsule_path: &Path) {
     };
     let is_recorded = |path: &PathBuf| path.canonicalize().is_ok_and(|path| recorded.canonicalize().ok() == Some(path));
     let Some(found) = found.filter(|found| !is_recorded(found)) else { return };
-    let Some(cluster) = &mut capsule.plan.cluster else { return };
     if let Some(file) = &mut cluster.file {
         *file = found.strip_prefix(&cwd).unwrap_or(&found).display().to_string();
     } else {
@@ -151,7 +189,7 @@ fn locate_project(capsule: &mut Capsule, capsule_path: &Path) {
 
 /// Returns the path of the file that marks the project: the config file, or the program of a Maelstrom test.
 fn anchor(capsule: &Capsule) -> Option<PathBuf> {
-    let cluster = capsule.plan.cluster.as_ref()?;
+    let cluster = capsule.plan.program_config()?;
     let program = || cluster.maelstrom.as_ref().map(|_| cluster.command[0].as_str());
     cluster.file.as_deref().or_else(program).map(PathBuf::from)
 }
@@ -159,7 +197,7 @@ fn anchor(capsule: &Capsule) -> Option<PathBuf> {
 /// Returns the location of the file that was at `recorded`, if it is somewhere else now.
 fn search(capsule: &Capsule, recorded: &Path, capsule_path: &Path, cwd: &Path) -> Option<PathBuf> {
     let files = project_files(capsule);
-    let cluster = capsule.plan.cluster.as_ref()?;
+    let cluster = capsule.plan.program_config()?;
     if files.is_empty() && cluster.application.is_empty() && cluster.file.is_some() {
         return None;
     }
@@ -175,9 +213,9 @@ fn search(capsule: &Capsule, recorded: &Path, capsule_path: &Path, cwd: &Path) -
     let mut nearby = nearby.filter(is_project);
     if recorded.is_absolute() && recorded.is_file() {
         // A checkout with the same config is a copy, and takes precedence over the original.
-        let digest = config::file_digest(recorded).ok()?;
+        let digest = config_types::file_digest(recorded).ok()?;
         let local = suffixes.iter().map(|suffix| cwd.join(suffix)).filter(is_project);
-        return local.chain(nearby).find(|anchor| config::file_digest(anchor).is_ok_and(|other| other == digest));
+        return local.chain(nearby).find(|anchor| config_types::file_digest(anchor).is_ok_and(|other| other == digest));
     }
     // A capsule in a subproject belongs to that subproject, even if the working directory has a similar project.
     let mut subprojects = capsule_dirs().take_while(|dir| dir.starts_with(cwd)).map(|dir| dir.join(recorded));
@@ -187,7 +225,7 @@ fn search(capsule: &Capsule, recorded: &Path, capsule_path: &Path, cwd: &Path) -
 
 /// Returns some of the project's files that the run used, relative to the config file's directory.
 fn project_files(capsule: &Capsule) -> Vec<&str> {
-    let commands = capsule.plan.cluster.iter().flat_map(ProgramCluster::all_commands);
+    let commands = capsule.plan.program_config().into_iter().flat_map(ProgramCluster::all_commands);
     let installed_programs: Vec<&str> = commands.map(|command| command[0].as_str()).collect();
     let names = capsule.programs.keys().filter(|name| !installed_programs.contains(&name.as_str()));
     // Dependencies may not be installed yet, so they do not identify a checkout.
@@ -199,7 +237,7 @@ fn project_files(capsule: &Capsule) -> Vec<&str> {
 
 /// Returns an error with a suggested fix if the run needs a project that was not found.
 pub fn require_project(capsule: &Capsule) -> Result<(), String> {
-    let (Some(cluster), Some(anchor)) = (&capsule.plan.cluster, anchor(capsule)) else { return Ok(()) };
+    let (Some(cluster), Some(anchor)) = (capsule.plan.program_config(), anchor(capsule)) else { return Ok(()) };
     let files = project_files(capsule);
     let has_mounts = cluster.application.services.values().any(|service| !service.mounts.is_empty());
     let needs_project = has_mounts || !files.is_empty() || cluster.file.is_none() && anchor.is_absolute();
@@ -225,7 +263,7 @@ pub fn describe_file_changes(capsule: &Capsule, cluster: Option<&ProgramCluster>
         current.extend(digest_of_regular_file(&project_dir.join(name)).map(|digest| (name.clone(), digest)));
     }
     let recorded = capsule.programs.iter().chain(&capsule.files).map(|(name, digest)| (name.clone(), digest.clone()));
-    config::describe_program_changes(&recorded.collect(), &current)
+    config_types::describe_program_changes(&recorded.collect(), &current)
 }
 
 /// Returns the relative paths with which `path` ends, longest first.
@@ -238,7 +276,7 @@ fn suffixes(path: &Path) -> Vec<PathBuf> {
 
 fn digest_of_regular_file(path: &Path) -> Option<String> {
     // An untrusted capsule could name a device, and reading a device might never finish.
-    path.is_file().then(|| config::file_digest(path).ok())?
+    path.is_file().then(|| config_types::file_digest(path).ok())?
 }
 
 /// Returns the file whose contents represent `path` in every checkout. Python's bytecode and the files that describe a

@@ -5,8 +5,7 @@ use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 use std::{fs, io};
 
-use netsplit_core::capsule;
-use netsplit_input::untrusted;
+use netsplit_core::{capsule, untrusted};
 use serde::{Deserialize, Serialize};
 
 use super::runs::{self, Run};

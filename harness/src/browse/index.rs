@@ -5,17 +5,17 @@ use std::io;
 use std::path::Path;
 
 use maud::{Html, html};
+use netsplit_core::judge::Overall;
+use netsplit_core::output_dir;
+use netsplit_core::report::layout::{Page, TABLE_SCRIPT};
+use netsplit_core::report::table::sortable::{self, Column};
+use netsplit_core::text::format_count;
+use netsplit_learn::matrix::page::ANALYSES_PATH;
 
 use super::cache::RunCache;
 use super::course;
 use super::filter::RunFilter;
 use super::runs::{LINKED_FILES, REPORT_FILE, Run, Runs};
-use netsplit_core::judge::Overall;
-use netsplit_core::output_dir;
-use netsplit_core::text::format_count;
-use netsplit_learn::matrix::page::ANALYSES_PATH;
-use netsplit_report::layout::{Page, TABLE_SCRIPT};
-use netsplit_report::table::sortable::{self, Column};
 
 /// The file name of the index page.
 pub const FILE: &str = "index.html";

@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use netsplit_core::capsule::Capsule;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
+use netsplit_programs::ProgramRegistry;
 
 use super::runs::REPORT_FILE;
 
@@ -35,7 +36,7 @@ pub(super) async fn regenerate_report(dir: &Path) -> Result<Vec<u8>, String> {
 }
 
 fn replay_and_render(dir: &Path) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
-    let (capsule, case) = Capsule::read(&dir.join("capsule.json"), &Registry::builtin())?;
+    let (capsule, case) = Capsule::read(&dir.join("capsule.json"), &Registry::builtin().with_programs())?;
     let trial = Trial::run(case)?;
     if trial.results.digest != capsule.digest {
         return Err("the replay differs from the recorded run".into());

@@ -5,7 +5,7 @@ use std::{fs, io};
 
 use netsplit_core::judge::{Overall, Results, total_operations};
 use netsplit_core::system_name::SystemName;
-use netsplit_input::untrusted;
+use netsplit_core::untrusted;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -9,15 +9,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use axum::Router;
 use axum::extract::{Path as Asked, Query, State};
 use axum::http::{HeaderName, StatusCode, header};
-use axum::middleware;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use netsplit_input::untrusted;
+use axum::{Router, middleware};
+use netsplit_core::report::layout::{TABLE_SCRIPT, content_security_policy};
+use netsplit_core::untrusted;
 use netsplit_learn::{lessons, playground};
-use netsplit_report::layout::{TABLE_SCRIPT, content_security_policy};
 use netsplit_runtime::net::browser_guard;
 use tokio::net::TcpListener;
 
@@ -96,7 +95,7 @@ fn not_found() -> Response {
 
 pub(super) fn html_response(page: impl IntoResponse, allow_forms: bool) -> Response {
     let scripts = [
-        netsplit_report::SCRIPTS,
+        netsplit_core::report::SCRIPTS,
         &[TABLE_SCRIPT, netsplit_learn::matrix::page::SCRIPT, lessons::SCRIPT, playground::SCRIPT],
     ]
     .concat();

@@ -9,6 +9,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
+use netsplit_programs::ProgramRegistry;
 
 use super::filter::RunFilter;
 use super::runs::Runs;
@@ -196,7 +197,9 @@ fn serves_the_index_and_the_files_of_each_run() {
 fn generates_a_missing_report_on_request() {
     let root = dir_with_two_runs();
     let run_dir = root.path().canonicalize().unwrap().join("runs/b");
-    let trial = Trial::run(Capsule::read(&run_dir.join("capsule.json"), &Registry::builtin()).unwrap().1).unwrap();
+    let trial =
+        Trial::run(Capsule::read(&run_dir.join("capsule.json"), &Registry::builtin().with_programs()).unwrap().1)
+            .unwrap();
     trial.write(&run_dir, None).unwrap();
     let original_report = std::fs::read_to_string(run_dir.join("report.html")).unwrap();
     std::fs::remove_file(run_dir.join("report.html")).unwrap();

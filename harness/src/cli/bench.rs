@@ -3,8 +3,8 @@
 
 use netsplit_core::plan::Config;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_learn::speed::SpeedStats;
-use netsplit_report::table::Table;
 
 use super::config::first_system_config;
 use super::output::{emit_json_rows, print_info};

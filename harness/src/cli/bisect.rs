@@ -8,8 +8,7 @@ use netsplit_campaign::output::next_steps;
 use netsplit_core::capsule::capsule_path;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
-use netsplit_core::regressions;
-use netsplit_input::untrusted;
+use netsplit_core::{regressions, untrusted};
 use serde_json::json;
 
 use super::output::{emit_json, print_important, print_info};

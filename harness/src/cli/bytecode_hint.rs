@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 
 use super::output::warn;
 

@@ -14,7 +14,7 @@ use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_core::judge::worst_exit_code;
 use netsplit_core::model;
 use netsplit_core::registry::Registry;
-use netsplit_input::suggestions::{closest_names, did_you_mean};
+use netsplit_core::suggestions::{closest_names, did_you_mean};
 
 use super::check_result::CheckResult;
 use super::evidence::require_evidence;

@@ -5,7 +5,6 @@ use std::io::{Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use netsplit_config::{NO_REPLAY_REASON, ProgramCluster};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
@@ -13,6 +12,7 @@ use netsplit_core::recording::content_digest::render_contents;
 use netsplit_core::recording::transcript::{Difference, render_transcript};
 use netsplit_core::registry::Registry;
 use netsplit_processes::run_pinned_to_cpu;
+use netsplit_programs::config_types::{NO_REPLAY_REASON, ProgramConfig};
 use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments};
@@ -76,7 +76,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
                 }
                 Ok(Err(difference)) => {
                     let message = format!("seed {seed}: {}", describe_difference(&difference));
-                    if let Some(warning) = first_case.deployment().random_address_warning() {
+                    if let Some(warning) = first_case.deployment.random_address_warning() {
                         output::emit_json("meta", &json!({ "seed": seed, "same": false, "lines": difference.line }));
                         bar.suspend(|| output::warn(&format!("{message}\nwarning: {warning}")));
                         passed_count += 1;
@@ -153,9 +153,9 @@ pub(super) fn record_transcript(registry: &Registry) -> Result<u8> {
     std::io::stdin().take(MAX_PLAN_BYTES).read_to_end(&mut bytes).map_err(CliError::internal)?;
     let plan: Plan =
         serde_json::from_slice(&bytes).map_err(|error| CliError::usage(format!("invalid plan: {error}")))?;
-    // The plan comes from the parent process, so its programs are trusted.
-    plan.cluster.iter().for_each(ProgramCluster::allow);
     let case = Case::from_plan(plan, registry)?;
+    // The plan comes from the parent process, so its programs are trusted.
+    case.program_config().inspect(|cluster| cluster.allow());
     let trial = Trial::run(case)?;
     let text = render_transcript(&trial.recording) + "\n" + &render_contents(&trial.recording);
     std::io::stdout().write_all(text.as_bytes()).map_err(CliError::internal)?;

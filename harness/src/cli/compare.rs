@@ -10,6 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use latency::Latency;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
@@ -25,9 +26,12 @@ use netsplit_core::exhaustive::SearchError;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_input::untrusted::shell_quote;
-use netsplit_report::table::Table;
+use netsplit_core::untrusted::shell_quote;
+use netsplit_programs::config_types::ProgramConfig;
+use progress::with_progress;
+use systems::Column;
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::output::{self, emit_json, emit_json_rows};
@@ -35,9 +39,6 @@ use super::{
     CliError, Result, interrupt, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
     write_file,
 };
-use latency::Latency;
-use progress::with_progress;
-use systems::Column;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -127,7 +128,7 @@ impl Arguments {
             return Err(CliError::usage("the study gives the round trips; remove --latency"));
         }
 
-        let has_real_programs = columns.iter().any(|column| column.system.registry.cluster().is_some());
+        let has_real_programs = columns.iter().any(|column| column.system.registry.program_config().is_some());
         let default_duration =
             if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { ComparisonSettings::DEFAULT_DURATION };
 

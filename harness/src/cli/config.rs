@@ -19,14 +19,14 @@ use netsplit_core::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, 
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::selection::Selection;
-use netsplit_input::untrusted;
+use netsplit_core::untrusted;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_runtime::system::System;
-
-use super::{CliError, Result};
 pub(super) use start_date::DateArgument;
 pub(super) use target::{config_path, find_server, resolve_registry};
+
+use super::{CliError, Result};
 
 /// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
@@ -283,7 +283,8 @@ impl PlanSource {
             (workload, nemesis.split(',').take(fault_count).map(str::to_owned).collect::<Vec<_>>())
         };
         let own_scenario = scenario(case.seed);
-        let candidates = seeds::replacements(case.seed, &case.nemesis).filter(|_| self.manual_schedule.is_none());
+        let candidates =
+            seeds::replacements(case.seed, &case.nemesis, &*case.deployment).filter(|_| self.manual_schedule.is_none());
         candidates.filter(move |seed| scenario(*seed) == own_scenario)
     }
 

@@ -13,7 +13,7 @@ use netsplit_checker::{Cause, Checker, History, Verdict, divergence, linearizabl
 use netsplit_core::judge::assessment::{Assessment, Counts};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::model::{self, Model};
-use netsplit_report::assessment_text::describe_lost_writes;
+use netsplit_core::report::assessment_text::describe_lost_writes;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 

@@ -4,7 +4,7 @@ use netsplit_core::capsule::LOG_FILE;
 use netsplit_core::judge::Overall;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::recording::Recording;
-use netsplit_diagnosis::records::crashes::{MAX_FRAMES, describe, gdb_command};
+use netsplit_programs::diagnosis::records::crashes::{MAX_FRAMES, describe, gdb_command};
 
 use super::output::{print_important, print_important_verbatim};
 

@@ -4,11 +4,13 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use netsplit_config::built_in::BuiltInServer;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::redis_server;
+use netsplit_programs::ProgramRegistry;
+use netsplit_programs::config_types::ProgramConfig;
+use netsplit_programs::servers::BuiltInServer;
 use netsplit_programs::simulate::processes::probe_engine;
 use netsplit_runtime::platform::Platform;
 use serde_json::json;
@@ -72,7 +74,7 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     super::programs::require_server_installed(&registry)?;
     let registry = &super::programs::with_observed_timeouts(registry);
     let mut config = first_system_config(registry)?;
-    if let Some(cluster) = registry.cluster() {
+    if let Some(cluster) = registry.program_config() {
         print_check("config", &format!("runs {}", cluster.all_nodes().join(", ")));
         config = Config { nemesis: "none".into(), ..config.with_default_load(0, registry) };
     }

@@ -13,10 +13,9 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{Recording, digest};
 use netsplit_core::registry::Registry;
+use netsplit_core::report::{SavedRun, TerminalOptions};
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::simulate;
-use netsplit_input::untrusted;
-use netsplit_report::{SavedRun, TerminalOptions};
+use netsplit_core::{simulate, untrusted};
 use serde_json::json;
 
 use super::arguments::OpenArgument;

@@ -6,13 +6,13 @@ use std::iter;
 
 use clap::ValueEnum;
 use netsplit_checker::judge;
-use netsplit_config::plugin::built_in_servers;
 use netsplit_core::judge::claims::{actual_claims, is_trade_off};
 use netsplit_core::model::{MODELS, Model};
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
+use netsplit_programs::ProgramRegistry;
 use netsplit_runtime::system::parameters::Parameter;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Offer, System};
 use netsplit_workloads::Workload;
@@ -217,7 +217,8 @@ fn print_system(system: &System, registry: &Registry) {
         print_property("storage", &format!("Redis, appendfsync {}", fsync.as_str()));
     }
     print_property("source", system.source);
-    if let Some(server) = built_in_servers().iter().find(|server| server.name == system.name) {
+    if let Some(server) = netsplit_programs::servers::BUILT_IN_CLUSTERS.iter().find(|server| server.name == system.name)
+    {
         let documented_source = iter::once(("documented", server.promised));
         for (label, source) in documented_source.chain(server.published.map(|published| ("published", published))) {
             print_property(label, &format!("{} ({})", source.says, source.link));

@@ -13,7 +13,7 @@ use netsplit_checker::formats::Reading;
 use netsplit_checker::judge::{self, Judgement};
 use netsplit_checker::linearizable::Options;
 use netsplit_checker::txn::Model;
-use netsplit_input::untrusted;
+use netsplit_core::untrusted;
 use serde::Deserialize;
 use serde_json::json;
 

@@ -11,17 +11,18 @@ use std::time::Duration;
 
 use clap::Args;
 use netsplit_campaign::specification::cell::RunSize;
-use netsplit_config::ProgramCluster;
 use netsplit_core::output_dir;
 use netsplit_core::plan::LinkLatency;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_learn::lessons::{self, LESSONS_DIR};
 use netsplit_learn::matrix::counterexamples::GALLERY_DIR;
 use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, describe, literature, messages, page, stored};
 use netsplit_learn::servers::describe as of_servers;
-use netsplit_report::table::Table;
+use netsplit_programs::config_types::{ProgramCluster, ProgramConfig};
+use settings::{SavedScope, ScopeFlags};
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::config::config_path;
@@ -31,7 +32,6 @@ use super::{
     CliError, Result, ignored_flags, interrupt, prepare_output_dir, print_info, saved_results, write_error, write_file,
 };
 use crate::browse::index;
-use settings::{SavedScope, ScopeFlags};
 
 const EXAMPLES: &str = "\
 For a short comparison of a few systems, use `netsplit compare`.
@@ -134,7 +134,7 @@ impl Arguments {
         let config = self.cluster.as_deref().map(netsplit_programs::config::read_with_warnings).transpose();
         let cluster = config.map_err(CliError::usage)?.and_then(|(cluster, _)| {
             cluster.allow();
-            super::programs::with_observed_timeouts(registry.with_cluster(&cluster)).cluster().cloned()
+            super::programs::with_observed_timeouts(registry.with_cluster(&cluster)).program_config().cloned()
         });
         let custom_system = cluster.as_ref().map(ProgramCluster::system);
         let systems = if systems.is_empty() { registry.systems().to_vec() } else { systems };

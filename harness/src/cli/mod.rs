@@ -71,6 +71,7 @@ use netsplit_core::notice;
 use netsplit_core::plan::BadConfig;
 use netsplit_core::registry::{Registry, UnknownNameError};
 use netsplit_core::simulate::SimulationError;
+use netsplit_programs::ProgramRegistry;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::browse;
@@ -307,7 +308,8 @@ fn run_command(registry: &Registry) -> ExitCode {
     ignored_flags::record(&command, &matches);
     ignored_flags::warn_about_verbosity(matches.subcommand_name().unwrap_or_default());
 
-    let result = bare_seeds::refuse_in_flag(&matches).and_then(|()| dispatch(arguments.command, registry));
+    let result =
+        bare_seeds::refuse_in_flag(&matches).and_then(|()| dispatch(arguments.command, &registry.with_programs()));
     match result.and_then(output::check_stdout) {
         Ok(exit_code) => {
             ignored_flags::warn_about_missing_json();

@@ -11,7 +11,7 @@ use netsplit_checker::judge::{self, Interpretation, inference};
 use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::objects::total_queue::TotalQueue;
 use netsplit_checker::txn::Model as Level;
-use netsplit_input::untrusted::sanitize;
+use netsplit_core::untrusted::sanitize;
 
 use super::history_source;
 

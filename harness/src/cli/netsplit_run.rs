@@ -13,7 +13,7 @@ use netsplit_core::judge::stored::{StoredRun, StoredVerdict};
 use netsplit_core::judge::{CheckerResult, Overall};
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_report::assessment_text;
+use netsplit_core::report::assessment_text;
 
 use super::check::{CheckRequest, Notes};
 use super::check_result::CheckResult;

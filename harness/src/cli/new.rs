@@ -195,7 +195,7 @@ fn create_exercise(exercise: Exercise, name: &str) -> Result<u8> {
         write_file(&dir.join(path), text)?;
     }
     print_info(&format!("created {name}: read its README.md, and write your code in stages.py"));
-    print_verbatim(&format!("check   cd {} && netsplit grade", netsplit_input::untrusted::shell_quote(name)));
+    print_verbatim(&format!("check   cd {} && netsplit grade", netsplit_core::untrusted::shell_quote(name)));
     Ok(0)
 }
 

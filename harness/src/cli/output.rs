@@ -20,9 +20,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use console::{Style, Term};
 use netsplit_checker::escape;
 use netsplit_core::judge::Overall;
-use netsplit_input::untrusted::{escape_for_terminal, truncate_and_escape};
-use netsplit_report::table::Table;
-use netsplit_report::verdict_style;
+use netsplit_core::report::table::Table;
+use netsplit_core::report::verdict_style;
+use netsplit_core::untrusted::{escape_for_terminal, truncate_and_escape};
 use serde::Serialize;
 
 use super::{CliError, Result, interrupt, wrap};

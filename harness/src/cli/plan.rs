@@ -4,7 +4,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::schedule::{self, ScheduleFile};
 use netsplit_core::registry::Registry;
 use netsplit_core::text::format_count;
-use netsplit_input::untrusted::escape_for_terminal;
+use netsplit_core::untrusted::escape_for_terminal;
 
 use super::Result;
 use super::config::PlanArguments;

@@ -9,9 +9,9 @@ use indicatif::ProgressBar;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_learn::planted_bugs::bugs::{BUGS, Bug};
 use netsplit_learn::planted_bugs::{self, SignaturesByCell, describe};
-use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, SeedArguments, SystemArguments, with_default};
 use super::output::{emit_json_rows, print_info, print_verbatim};

@@ -5,7 +5,7 @@ use std::path::Path;
 use netsplit_core::capsule::{Capsule, LOG_FILE};
 use netsplit_core::recording::Recording;
 use netsplit_core::recording::transcript::Difference;
-use netsplit_input::untrusted::{self, escape_for_file};
+use netsplit_core::untrusted::{self, escape_for_file};
 
 use super::{CliError, Result};
 
@@ -39,7 +39,8 @@ pub(super) fn describe_causes(path: &Path, capsule: &Capsule, replay: &Recording
         let excerpt = escape_for_file(&Difference { before: Vec::new(), ..difference }.describe("recorded", "replay"));
         lines.push(format!("\nThe log first differs at line {}:{excerpt}", difference.line + 1));
     }
-    let differences = provenance.host_differences(replay);
+    let differences =
+        capsule.plan.deployment.provenance(replay).map_or_default(|current| provenance.host_differences(&current));
     if !differences.is_empty() {
         lines.push(format!("\nThis machine differs from the recording machine: {}.", differences.join("; ")));
     }

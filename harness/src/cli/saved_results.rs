@@ -7,8 +7,8 @@ use std::{fs, io};
 use netsplit_campaign::execution::directory::{self, RUNS_FILE};
 use netsplit_core::capsule::{self, OutputFiles, RUN_FILES};
 use netsplit_core::judge::Overall;
-use netsplit_input::untrusted;
-use netsplit_report::table::{Row, Table};
+use netsplit_core::report::table::{Row, Table};
+use netsplit_core::untrusted;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 

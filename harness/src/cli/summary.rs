@@ -5,18 +5,18 @@ use std::ops::Range;
 use std::path::Path;
 
 use netsplit_checker::{Evidence, Verdict};
-use netsplit_config::NO_REPLAY_REASON;
 use netsplit_core::capsule;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::{CheckerResult, Overall};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
+use netsplit_core::report::{Report, assessment_text, format_count};
 use netsplit_core::rerun_command::Launcher;
-use netsplit_diagnosis::guesses;
-use netsplit_diagnosis::violation_time::ViolationTime;
 use netsplit_nemesis::NONE;
-use netsplit_report::{Report, assessment_text, format_count};
+use netsplit_programs::config_types::NO_REPLAY_REASON;
+use netsplit_programs::diagnosis::guesses;
+use netsplit_programs::diagnosis::violation_time::ViolationTime;
 use serde_json::json;
 
 use super::auto_shrink::ShrunkRun;

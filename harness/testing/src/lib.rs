@@ -25,10 +25,6 @@ pub use netsplit_core::registry;
 pub use netsplit_nemesis as nemesis;
 
 pub use explore::test;
-// This dependency is needed because a failing test stores a report.
-#[cfg(feature = "programs")]
-use netsplit_programs as _;
-use netsplit_report as _;
 pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::{drop_in, rand};
 pub use netsplit_workloads as workloads;

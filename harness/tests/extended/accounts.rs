@@ -10,16 +10,16 @@ use netsplit::registry::Registry;
 use netsplit::shrink::{Options, shrink};
 use netsplit_core::model;
 use netsplit_core::plan::case::Case;
+use netsplit_core::report::context::ReportContext;
+use netsplit_core::report::{Report, account, replicas};
 use netsplit_learn::planted_bugs::bugs::BUGS;
-use netsplit_report::context::ReportContext;
-use netsplit_report::{Report, account, replicas};
 
 use self::account_experiment::Verdict;
 use crate::claims::{check_in_parallel, generate_case};
 
-#[path = "../../report/src/tests/account_experiment.rs"]
+#[path = "../../core/src/report/tests/account_experiment.rs"]
 mod account_experiment;
-#[path = "../../report/src/tests/account_oracle.rs"]
+#[path = "../../core/src/report/tests/account_oracle.rs"]
 mod account_oracle;
 #[path = "../../template/lib.rs"]
 #[expect(unreachable_pub, reason = "the file is the root of a user's crate")]

@@ -12,9 +12,9 @@ use netsplit::registry::Registry;
 use netsplit::simulate;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::default_mix;
+use netsplit_core::report::table::Table;
 use netsplit_learn::planted_bugs::bugs::{BUGS, Bug};
 use netsplit_learn::planted_bugs::describe::is_row_for;
-use netsplit_report::table::Table;
 use netsplit_systems::system::System;
 
 use crate::generate_builtin_case;

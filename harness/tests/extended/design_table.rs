@@ -3,11 +3,11 @@
 use netsplit::registry::Registry;
 use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::specification::cell::RunSize;
+use netsplit_core::report::table::Table;
 use netsplit_learn::matrix::Scope;
 use netsplit_learn::matrix::aggregate::Aggregate;
 use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::row::MatrixRow;
-use netsplit_report::table::Table;
 use netsplit_runtime::system::System;
 
 const DESIGNS: [&str; 6] = ["redis", "redis-failover", "quorum", "raft", "crdt", "tables"];

@@ -9,6 +9,7 @@ use netsplit::checker::Kind;
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
 use netsplit::systems::node::monitor::states::StateChange;
+use netsplit_programs::ProgramRegistry;
 
 use crate::chromium::Chromium;
 use crate::program::{netsplit, run_expecting_exit};
@@ -16,7 +17,8 @@ use crate::program::{netsplit, run_expecting_exit};
 /// Replays the run called `name` from the lesson's capsule.
 fn replay_lesson_run(out_dir: &Path, name: &str) -> Trial {
     let file = out_dir.join(format!("lessons/runs/{name}.json"));
-    let (_, case) = Capsule::read(&file, &Registry::builtin()).expect("the lesson's capsule is readable");
+    let (_, case) =
+        Capsule::read(&file, &Registry::builtin().with_programs()).expect("the lesson's capsule is readable");
     Trial::run(case).expect("the run needs no installed programs")
 }
 

@@ -19,7 +19,7 @@ mod error_responses;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exercises;
 mod exhaustive;
-#[path = "../../report/src/tests/failing_run.rs"]
+#[path = "../../core/src/report/tests/failing_run.rs"]
 mod failing_run;
 mod faults;
 mod images;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use netsplit_checker::{History, Kind};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Plan;
+use netsplit_core::report::Report;
 use netsplit_core::shrink::{Options, shrink};
-use netsplit_report::Report;
 
 use crate::failing_run::find_failing_run;
 

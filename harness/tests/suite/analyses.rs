@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use netsplit::capsule::Capsule;
 use netsplit::registry::Registry;
 use netsplit_core::regressions::plan_variation;
+use netsplit_programs::ProgramRegistry;
 
 use crate::program::{netsplit, run_expecting_exit};
 
@@ -55,7 +56,7 @@ fn every_capsule_loads_and_runs_no_program_from_outside_the_checkout() {
 #[test]
 fn variations_send_requests_only_to_the_nodes_that_serve_clients() {
     let path = repo_root().join("results/analyses/valkey/stale.json");
-    let (_, case) = Capsule::read(&path, &Registry::builtin()).unwrap();
+    let (_, case) = Capsule::read(&path, &Registry::builtin().with_programs()).unwrap();
     let servers = case.client_facing_nodes();
     assert!(servers.len() < case.nodes.len());
 

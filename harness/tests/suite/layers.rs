@@ -13,8 +13,8 @@ fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { list_files_recursively(&path) } else { vec![path] }).collect()
 }
 
-/// Returns the names that follow `crate::` in a source file, ignoring comments and tests.
-fn imported_modules(source: &str) -> BTreeSet<String> {
+/// Returns the names that follow `prefix` in a source file, ignoring comments and tests.
+fn imported_modules(source: &str, prefix: &str) -> BTreeSet<String> {
     let non_test_code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let code: String = non_test_code
         .lines()
@@ -22,7 +22,7 @@ fn imported_modules(source: &str) -> BTreeSet<String> {
         .filter(|line| !line.starts_with("//"))
         .flat_map(|line| [line, " "])
         .collect();
-    let import_paths = code.split("crate::").skip(1).flat_map(grouped_paths);
+    let import_paths = code.split(prefix).skip(1).flat_map(grouped_paths);
     let leading_identifier =
         |text: &str| text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect::<String>();
     import_paths.map(leading_identifier).filter(|leading_identifier| !leading_identifier.is_empty()).collect()
@@ -46,7 +46,7 @@ fn grouped_paths(text: &str) -> Vec<&str> {
 
 #[test]
 fn grouped_imports_are_found() {
-    let modules = imported_modules("use crate::{\n    a::{b, c},\n    d,\n};\nuse crate::e::{f, g};");
+    let modules = imported_modules("use crate::{\n    a::{b, c},\n    d,\n};\nuse crate::e::{f, g};", "crate::");
     assert_eq!(Vec::from_iter(modules), ["a", "d", "e"]);
 }
 
@@ -61,7 +61,12 @@ fn is_test_submodule(path: &Path) -> bool {
 
 /// Returns the imports of the crate in `directory`, which is relative to `harness/`.
 fn import_graph(directory: &str) -> ImportGraph {
-    let src_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src");
+    module_import_graph(&format!("{directory}/src"), "crate::")
+}
+
+/// Returns the imports among the children of the module in `directory`, whose path is `prefix`.
+fn module_import_graph(directory: &str, prefix: &str) -> ImportGraph {
+    let src_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory);
     let mut imports = ImportGraph::new();
     for path in list_files_recursively(&src_dir)
         .into_iter()
@@ -71,9 +76,9 @@ fn import_graph(directory: &str) -> ImportGraph {
             path.strip_prefix(&src_dir).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
         let is_test = relative_path.split('/').any(|part| part == "tests") || is_test_submodule(&path);
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
-        if !is_test && !["lib", "main"].contains(&top_module.as_str()) {
+        if !is_test && !["lib", "main", "mod"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
-            imports.entry(top_module).or_default().extend(imported_modules(&text));
+            imports.entry(top_module).or_default().extend(imported_modules(&text, prefix));
         }
     }
     for (top_module, imported) in &mut imports {
@@ -124,19 +129,16 @@ fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
 
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
-    const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "input"];
-    let layers: [(&str, &[&str]); 11] = [
+    const FOUNDATION_CRATES: [&str; 4] = ["checker", "runtime", "nemesis", "workloads"];
+    let layers: [(&str, &[&str]); 8] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),
-        ("programs/config", &[]),
-        ("core", &["config", "interpose"]),
-        ("programs/diagnosis", &["core"]),
-        ("programs", &["core", "diagnosis", "processes"]),
-        ("report", &["core", "diagnosis"]),
-        ("testing", &["core", "programs", "report"]),
-        ("campaign", &["core", "diagnosis", "report"]),
-        ("compare", &["core", "report", "campaign", "systems"]),
-        ("learn", &["core", "report", "campaign", "systems", "compare"]),
+        ("core", &[]),
+        ("programs", &["core", "processes"]),
+        ("testing", &["core", "programs"]),
+        ("campaign", &["core", "programs"]),
+        ("compare", &["core", "programs", "campaign", "systems"]),
+        ("learn", &["core", "programs", "campaign", "systems", "compare"]),
     ];
     for (directory, allowed_dependencies) in layers {
         let dependencies = netsplit_dependencies(directory);
@@ -152,12 +154,11 @@ fn each_crate_depends_only_on_the_layers_below_it() {
 
 #[test]
 fn the_code_under_test_and_the_checker_know_nothing_of_the_harness() {
-    let layers: [(&str, &[&str]); 5] = [
+    let layers: [(&str, &[&str]); 4] = [
         ("../checker", &[]),
         ("../systems", &["runtime"]),
         ("../systems/runtime", &[]),
         ("../systems/processes", &["runtime"]),
-        ("core/input", &["checker"]),
     ];
     for (directory, dependencies) in layers {
         assert_eq!(Vec::from_iter(netsplit_dependencies(directory)), dependencies, "{directory}");
@@ -186,13 +187,27 @@ fn each_stage_of_a_campaign_uses_only_earlier_stages() {
 
 #[test]
 fn each_module_of_the_core_uses_only_earlier_modules() {
-    let helpers = ["commits", "fuzz", "notice", "optional_step", "output_dir", "real_duration", "text"];
+    let helpers = [
+        "date",
+        "suggestions",
+        "untrusted",
+        "commits",
+        "fuzz",
+        "notice",
+        "optional_step",
+        "output_dir",
+        "real_duration",
+        "text",
+    ];
     let data = ["model", "system_name", "recording", "deployment"];
     let systems = ["builtin", "hooks", "variant", "design", "registry", "settings"];
-    let stages = ["plan", "selection", "rerun_command", "simulate", "judge", "pause", "trial", "capsule", "run_files"];
+    let stages =
+        ["plan", "selection", "rerun_command", "simulate", "judge", "pause", "trial", "capsule", "report", "run_files"];
     let drivers = ["pipeline", "exhaustive", "shrink", "regressions"];
-    let imports = import_graph("core");
+    let mut imports = import_graph("core");
     assert!(imports["plan"].contains("deployment"), "{imports:?}");
+    // A deployment has a part for every stage, so its interface names them all.
+    imports.insert("deployment".to_owned(), BTreeSet::new());
 
     assert_one_way_order(&imports, &[&helpers[..], &data, &systems, &stages, &drivers].concat());
 }
@@ -244,10 +259,10 @@ fn module_imports_have_no_cycles() {
 
 #[test]
 fn each_layer_of_a_report_uses_only_the_layers_before_it() {
-    let imports = import_graph("report");
+    let imports = module_import_graph("core/src/report", "crate::report::");
     assert!(imports["rendering"].contains("sentences") && imports["sentences"].contains("facts"), "{imports:?}");
 
-    // The crate's root re-exports these parts of the later layers.
+    // The module's root re-exports these parts of the later layers.
     let sentences = ["sentences", "formatting", "format_count", "assessment_text"];
     let rendering = ["rendering", "layout", "table", "escaped_for_markdown"];
     for (layer, later_parts) in [("facts", [sentences, rendering].concat()), ("sentences", rendering.to_vec())] {
@@ -264,13 +279,13 @@ fn generic_code_does_not_import_the_maelstrom_module() {
     for directory in [
         "src",
         "core/src",
-        "programs/diagnosis/src",
+        "programs/src/diagnosis",
         "programs/src/plan",
         "programs/src/regressions",
+        "programs/src/report",
         "programs/src/secrets",
         "programs/src/shrink",
         "programs/src/simulate",
-        "report/src",
         "testing/src",
         "campaign/src",
         "compare/src",
@@ -301,7 +316,9 @@ fn the_reader_of_compose_files_knows_nothing_else_of_netsplit() {
 fn the_core_does_not_name_the_engine_or_compose() {
     let core_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("core/src");
     // The error of a run wraps the engine's error, and a capsule has the revision of the simulator, which includes the engine.
-    let exempt_files = ["simulate/error.rs", "capsule/migration.rs", "capsule/mod.rs", "capsule/provenance.rs"];
+    // The page layout uses a trait of base64 with this name.
+    let exempt_files =
+        ["layout/mod.rs", "simulate/error.rs", "capsule/migration.rs", "capsule/mod.rs", "capsule/provenance.rs"];
 
     for path in list_files_recursively(&core_dir) {
         let source = fs::read_to_string(&path).expect("source is text").to_lowercase();

@@ -6,6 +6,7 @@ use netsplit::capsule::Capsule;
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
 use netsplit_compare::metrics::freshness::Freshness;
+use netsplit_programs::ProgramRegistry;
 
 use crate::saved_runs::{SMALL, latest_trial, row, run_in};
 
@@ -17,7 +18,7 @@ fn the_model_durable_shrinks_to_one_lost_write_that_every_node_misses() {
     assert_eq!(run_in(dir.path(), &format!("{scenario} --model durable")).code, 1);
 
     let capsule = dir.path().join("crdt-claim-none-0-shrunk/capsule.json");
-    let trial = Trial::run(Capsule::read(&capsule, &Registry::builtin()).unwrap().1).unwrap();
+    let trial = Trial::run(Capsule::read(&capsule, &Registry::builtin().with_programs()).unwrap().1).unwrap();
     assert_eq!(trial.assess().counts.unwrap().lost_writes, 1);
     assert_eq!(trial.case.finale_nodes.len(), trial.case.nodes.len());
 }
@@ -31,7 +32,7 @@ fn a_forbidden_loss_does_not_shrink_to_an_allowed_loss() {
     );
 
     let capsule = dir.path().join("crdt-resurrects-lifecycle-partition-0-shrunk/capsule.json");
-    let trial = Trial::run(Capsule::read(&capsule, &Registry::builtin()).unwrap().1).unwrap();
+    let trial = Trial::run(Capsule::read(&capsule, &Registry::builtin().with_programs()).unwrap().1).unwrap();
     assert!(trial.assess().losses().any(|loss| loss.basis.is_binding()));
 }
 

@@ -10,6 +10,7 @@ use netsplit::registry::Registry;
 use netsplit_core::capsule::migration::READABLE_FORMATS;
 use netsplit_core::plan::FORMAT;
 use netsplit_core::regressions::list_capsules;
+use netsplit_programs::ProgramRegistry;
 use serde_json::{Value, json};
 
 use crate::program::{CommandOutput, run_expecting_exit, run_to_completion};
@@ -25,8 +26,8 @@ fn read_json(path: &Path) -> Value {
 
 /// Reads the capsule at `path` as netsplit does, and returns it as JSON.
 fn load(path: &Path) -> Value {
-    let (capsule, _) =
-        Capsule::read(path, &Registry::builtin()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let (capsule, _) = Capsule::read(path, &Registry::builtin().with_programs())
+        .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     serde_json::to_value(capsule).expect("a capsule serializes")
 }
 
@@ -114,7 +115,7 @@ fn disks_keep_their_speed_and_equal_disks_of_ordinary_speed_are_not_a_fault() {
     let files = StoredFiles::copy("21bc792");
     let path = files.path("capsules/redis-failover-wait.json");
     let mut capsule = read_json(&path);
-    let hosts = Capsule::read(&path, &Registry::builtin()).unwrap().1.cluster().hosts();
+    let hosts = Capsule::read(&path, &Registry::builtin().with_programs()).unwrap().1.cluster().hosts();
 
     for (first_ms, others_ms, slow_count) in
         [(1, Some(1), 0), (29, Some(29), 0), (30, Some(30), hosts.len()), (80, Some(1), 1), (20, None, 1)]
@@ -122,7 +123,7 @@ fn disks_keep_their_speed_and_equal_disks_of_ordinary_speed_are_not_a_fault() {
         let syncs_ms = || hosts.iter().zip([Some(first_ms)].into_iter().chain(std::iter::repeat(others_ms)));
         capsule["plan"]["syncs_ms"] = syncs_ms().filter_map(|(host, ms)| Some((host.clone(), ms?))).collect();
         fs::write(&path, capsule.to_string()).unwrap();
-        let (_, case) = Capsule::read(&path, &Registry::builtin()).unwrap();
+        let (_, case) = Capsule::read(&path, &Registry::builtin().with_programs()).unwrap();
 
         assert_eq!(case.syncs_ms.len(), slow_count, "{first_ms} and {others_ms:?}");
         assert_eq!(case.families_in_plan().contains(&"slow"), slow_count > 0, "{first_ms} and {others_ms:?}");

@@ -8,6 +8,7 @@ use netsplit::checker::{Kind, Value};
 use netsplit::judge::check_run;
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
+use netsplit_programs::ProgramRegistry;
 
 use crate::program::{CommandOutput, netsplit, run_to_completion};
 
@@ -18,7 +19,8 @@ pub(crate) fn run_in(dir: &Path, arguments: &str) -> CommandOutput {
 }
 
 pub(crate) fn latest_trial(dir: &Path) -> Trial {
-    let (_, case) = Capsule::read(&dir.join("latest/capsule.json"), &Registry::builtin()).expect("a run was saved");
+    let (_, case) =
+        Capsule::read(&dir.join("latest/capsule.json"), &Registry::builtin().with_programs()).expect("a run was saved");
     Trial::run(case).expect("the run is simulated")
 }
 

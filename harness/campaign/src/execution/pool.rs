@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Mutex;
 
-use netsplit_core::deployment::Deployment;
-
 use super::protocol::{Reply, Request, Response};
 use super::record::{AssessedRecord, RunOutcome, RunRecord};
 use super::worker::{Worker, WorkerError};
@@ -45,7 +43,7 @@ impl Pool<'_> {
                 _ if has_finding => return Some(entry),
                 unfinished => return unfinished,
             };
-            match Deployment(task.draw.cluster.as_ref()).random_address_warning() {
+            match netsplit_programs::deployment_of(task.draw.cluster.as_ref()).random_address_warning() {
                 Some(warning) if rerun_summary.digest != summary.digest => summary.guesses.extend([warning.to_owned()]),
                 _ => summary.again = Some(rerun_summary.digest),
             }

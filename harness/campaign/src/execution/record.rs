@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::scenario_coverage::RunCoverage;
 use netsplit_core::system_name::SystemName;
-use netsplit_diagnosis::checks::goals::Goals;
-use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
-use netsplit_diagnosis::{crashes, server_errors};
+use netsplit_programs::diagnosis::checks::goals::Goals;
+use netsplit_programs::diagnosis::records::node_errors::CRASH_ERROR_KIND;
+use netsplit_programs::diagnosis::{crashes, server_errors};
 use serde::{Deserialize, Serialize};
 
 use crate::judge::{Overall, Signature, total_operations};
@@ -247,7 +247,7 @@ impl RunSummary {
             found: findings,
             again: None,
             sometimes: Goals::from_run(&trial.recording),
-            guesses: netsplit_diagnosis::guesses::describe_all(&trial.recording),
+            guesses: netsplit_programs::diagnosis::guesses::describe_all(&trial.recording),
         }
     }
 

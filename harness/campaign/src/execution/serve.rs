@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::judge::scenario_coverage::RunCoverage;
+use netsplit_programs::config_types::ProgramCluster;
 
 use super::clock::now;
 use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
-use crate::config::ProgramCluster;
 use crate::judge::Signature;
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;

@@ -6,9 +6,10 @@ mod stages;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_core::config::application::Api;
 use netsplit_core::judge::Signature;
 use netsplit_core::output_dir::GENERATED_CONFIG_HEADER;
+use netsplit_programs::config_types::ProgramConfig;
+use netsplit_programs::config_types::application::Api;
 use toml::{Table, Value};
 
 use crate::Result;
@@ -134,7 +135,7 @@ impl Stage {
 
     /// Returns the campaign for the cluster in `registry`. Shrinking tries at most `candidates` runs for each finding.
     pub fn campaign(&self, registry: &Registry, seeds: u64, candidates: usize) -> Result<Spec> {
-        let cluster = registry.cluster().expect("a stage has a config");
+        let cluster = registry.program_config().expect("a stage has a config");
         let host_count = u32::try_from(cluster.nodes + cluster.also.len()).expect("a stage has few hosts");
         let StageScenario { workload, nemesis, .. } = self.scenarios[0];
         let options = CampaignOptions {

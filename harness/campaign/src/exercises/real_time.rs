@@ -3,10 +3,10 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::drills::RACES;
 use netsplit_core::judge::Overall;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::simulate::{ProgramError, SimulationError};
+use netsplit_programs::config_types::drills::RACES;
 
 use super::{Stage, StageResult, StageStatus};
 use crate::jobs::{Jobs, JobsError};

@@ -1,6 +1,6 @@
 //! The stages of each exercise, their scenarios, and the rule of the exercise that each scenario tests.
 
-use netsplit_core::config::drills::{
+use netsplit_programs::config_types::drills::{
     BASICS, CLOCKS, Drill, LOST_REPLIES, OUTAGES, PARTIAL_WRITES, PARTITIONS, PING_PARTITIONS, PING_RACES,
     PING_RESTARTS, RACES, RESTARTS, REWRITES,
 };

@@ -6,8 +6,8 @@ use std::path::Path;
 use netsplit_core::judge::assessment::{Assessment, CrossChecks};
 use netsplit_core::judge::scenario_coverage::ScenarioCoverage;
 use netsplit_core::model;
-use netsplit_report::assessment_text;
-use netsplit_report::formatting::format_list;
+use netsplit_core::report::assessment_text;
+use netsplit_core::report::formatting::format_list;
 use netsplit_runtime::system::Level;
 use serde::Serialize;
 

@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::time::Duration;
 
+use netsplit_core::capsule::ProgramDigests;
+use netsplit_programs::config_types::{ProgramCluster, describe_program_changes, file_digest};
 use serde::{Deserialize, Serialize};
 
 use super::outcome::Outcome;
 use super::settings;
 use crate::capsule::Capsule;
-use crate::config::{ProgramCluster, ProgramDigests, describe_program_changes, file_digest};
-use crate::deployment::Deployment;
 use crate::execution::directory::{self, CODE_FILE, RESULTS_FILE};
 use crate::registry::Registry;
 use crate::specification::spec::{Cell, RunParams, RunSize, Spec};
@@ -72,7 +72,10 @@ impl Code {
         let code: Code = untrusted::read_json(&dir.join(CODE_FILE)).unwrap_or_else(from_results);
         let cluster = directory::read_spec(dir).ok().and_then(|spec| spec.cluster);
         Code {
-            files: Deployment(cluster.as_ref()).without_secret_files(code.files),
+            files: match &cluster {
+                Some(cluster) => cluster.without_secret_files(code.files),
+                None => code.files,
+            },
             values: code.values.filter(|_| code.settings.is_none()),
             commit: code.commit.filter(|commit| commits::parse_hash(commit).is_some()),
             ..code
@@ -119,7 +122,7 @@ fn project_files(spec: &Spec, cluster: &ProgramCluster, registry: &Registry) -> 
         cluster: Some(ProgramCluster { quiet: Duration::from_secs(1), ..cluster.clone() }),
         ..params
     };
-    let mut files = Deployment(Some(cluster)).without_secret_files(cluster.program_digests());
+    let mut files = cluster.without_secret_files(cluster.program_digests());
     files.retain(|name, _| cluster.config_dir().join(name).is_file());
     if let Ok(trial) = short_run.run(registry) {
         files.extend(Capsule::new(&trial.case, &trial.results, None).with_file_digests(&trial.recording).files);

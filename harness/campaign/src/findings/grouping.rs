@@ -233,7 +233,7 @@ mod tests {
             }],
             families: string_set(families),
             again: None,
-            sometimes: netsplit_diagnosis::checks::goals::Goals::default(),
+            sometimes: netsplit_programs::diagnosis::checks::goals::Goals::default(),
             guesses: Vec::new(),
         };
         let cell = Cell { system: "s".into(), workload: "w".into(), nemesis: "n".into() };

@@ -2,16 +2,15 @@
 
 use std::path::Path;
 
+use netsplit_core::capsule::ProgramDigests;
+use netsplit_programs::config_types::ProgramCluster;
+use netsplit_programs::config_types::external::{names_password, names_secret};
 use sha2::{Digest, Sha256};
-
-use crate::config::external::{names_password, names_secret};
-use crate::config::plugin::program_support;
-use crate::config::{ProgramCluster, ProgramDigests};
 
 /// Returns a checksum of each variable, which is too short to confirm a guessed value. Passwords and the project's path
 /// are left out, because they often differ between the jobs of one pipeline.
 pub(crate) fn checksums(cluster: &ProgramCluster) -> Option<ProgramDigests> {
-    let values = program_support().read_external_values(Path::new(cluster.file.as_ref()?))?;
+    let values = netsplit_programs::config::read_external_values(Path::new(cluster.file.as_ref()?))?;
     let project_dir = cluster.config_dir().display().to_string();
 
     let mut checksums = ProgramDigests::new();

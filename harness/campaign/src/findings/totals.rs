@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use netsplit_diagnosis::checks::goals::Goals;
+use netsplit_programs::diagnosis::checks::goals::Goals;
 
 use super::finding::{Finding, FirstRun};
 use super::outcome::{

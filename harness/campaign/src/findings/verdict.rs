@@ -2,8 +2,8 @@
 //!
 //! An occasional vacuous run is expected in a large batch. A cell is vacuous only if *none* of its runs is conclusive.
 
-use netsplit_diagnosis::checks::goals::describe_miss;
-use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
+use netsplit_programs::diagnosis::checks::goals::describe_miss;
+use netsplit_programs::diagnosis::records::node_errors::CRASH_ERROR_KIND;
 
 use super::FirstRun;
 use super::known_issues::KnownIssueState;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use netsplit_diagnosis::checks::{checker_name, is_reported_as};
-use netsplit_diagnosis::records::checks::CheckKind;
+use netsplit_programs::config_types::ProgramCluster;
+use netsplit_programs::diagnosis::checks::{checker_name, is_reported_as};
+use netsplit_programs::diagnosis::records::checks::CheckKind;
 
-use crate::config::ProgramCluster;
 use crate::execution::journal::{self, JournalError};
 use crate::execution::record::{AssessedRecord, RunOutcome, RunRecord};
 use crate::findings::outcome::Outcome;

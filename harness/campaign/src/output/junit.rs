@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_diagnosis::checks::goals::describe_miss;
+use netsplit_programs::diagnosis::checks::goals::describe_miss;
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 
 use super::{next_steps, summary};

@@ -3,7 +3,9 @@
 
 use std::path::Path;
 
-use netsplit_diagnosis::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
+use netsplit_core::report::SAVE_FLAGS;
+use netsplit_programs::ProgramRegistry;
+use netsplit_programs::diagnosis::violation_time::SHELL_FLAGS;
 
 use crate::commits;
 use crate::findings::Finding;

@@ -9,7 +9,7 @@ use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::notice;
 use netsplit_core::output_dir::{self, Conflict};
 use netsplit_core::registry::WORKLOADS;
-use netsplit_report::table::{Table, format_or_empty};
+use netsplit_core::report::table::{Table, format_or_empty};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::Workload;
 

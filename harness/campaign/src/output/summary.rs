@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
-use netsplit_report::table::Table;
+use netsplit_core::report::table::Table;
 
 use super::next_steps::{self, SuspectRange, abbreviate_commit};
 use crate::execution::protocol::PlanSize;

@@ -5,11 +5,11 @@ use std::fmt;
 use std::time::Duration;
 
 use netsplit_core::system_name::SystemName;
+use netsplit_programs::ProgramRegistry;
+use netsplit_programs::config_types::ProgramCluster;
 use serde::{Deserialize, Serialize};
 
 use crate::SweepError;
-use crate::config::ProgramCluster;
-use crate::deployment::Deployment;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, LinkLatency, to_millis};
@@ -142,7 +142,7 @@ impl RunParams {
             if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
         let args = format!(
             "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {duration_arg} --rate {}{}{latency_flag}",
-            Deployment(cluster.as_ref()).system_flags(&system, model),
+            netsplit_programs::deployment_of(cluster.as_ref()).system_flags(&system, model),
             cell.workload,
             cell.nemesis.replace(',', "+"),
             size.nodes,

@@ -9,7 +9,6 @@ use netsplit_runtime::node::rng::labeled_rng;
 use rand::RngExt;
 
 use super::spec::Spec;
-use crate::plan::default_mix;
 
 /// The limit on a rotation. It is far above the typical number of scenarios, and far below the 100,000 seeds of a night.
 const MAX_ROTATION: u64 = 10_000;
@@ -47,7 +46,7 @@ impl Spec {
     /// If the seed is an index into a list of scenarios, the first seeds of all nights can select the same scenario. The
     /// campaign then starts later in its range of seeds, and wraps around at the end.
     pub(super) fn seed_index(&self, nemesis: &str, round: u64) -> u64 {
-        let rotation = self.rotation.filter(|_| default_mix::enumerates_scenarios(nemesis)).unwrap_or(0);
+        let rotation = self.rotation.filter(|_| self.deployment().enumerates_scenarios(nemesis)).unwrap_or(0);
         let index = round.saturating_add(rotation);
         self.seeds.and_then(|count| index.checked_rem(count)).unwrap_or(index)
     }

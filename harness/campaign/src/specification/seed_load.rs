@@ -4,8 +4,9 @@
 //! The campaign stores 0 for each value that the user did not set. A plan never accepts 0, so the marker cannot be
 //! confused with a value in an older `campaign.json`.
 
+use netsplit_programs::config_types::ProgramCluster;
+
 use super::cell::RunSize;
-use crate::config::ProgramCluster;
 use crate::plan::default_mix;
 use crate::registry::Registry;
 
@@ -41,8 +42,9 @@ mod tests {
     use std::collections::BTreeSet;
     use std::time::Duration;
 
+    use netsplit_programs::config_types::application::topology::Topology;
+
     use super::*;
-    use crate::config::application::topology::Topology;
     use crate::plan::Config;
     use crate::plan::case::Case;
     use crate::specification::options::CampaignOptions;

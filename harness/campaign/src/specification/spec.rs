@@ -2,7 +2,9 @@
 
 use std::fmt;
 
+use netsplit_core::deployment::Deployment;
 use netsplit_core::model::Model;
+use netsplit_programs::config_types::{ProgramCluster, ProgramConfig};
 use serde::{Deserialize, Serialize};
 
 pub use super::cell::{Cell, RunParams, RunSize};
@@ -10,7 +12,6 @@ use super::options::{CampaignOptions, Seeds};
 use super::scenarios::ScenarioSelection;
 use super::shard::Shard;
 use super::{canary, rotation, seed_load};
-use crate::config::ProgramCluster;
 use crate::plan::{Config, default_mix, to_millis};
 use crate::registry::Registry;
 use crate::{CampaignError, Result};
@@ -86,6 +87,11 @@ pub struct Spec {
 }
 
 impl Spec {
+    /// Returns what runs on the nodes.
+    pub(crate) fn deployment(&self) -> &dyn Deployment {
+        netsplit_programs::deployment_of(self.cluster.as_ref())
+    }
+
     /// Builds the configuration from the user's options and the defaults. Also returns a message for each requested
     /// combination that was skipped.
     pub fn from_options(options: CampaignOptions, shard: Shard, registry: &Registry) -> Result<(Spec, Vec<String>)> {
@@ -119,7 +125,7 @@ impl Spec {
         let (default_timeout_secs, default_candidates) =
             if registry.node_kind().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
         let length_ms = options.time_limit.map(to_millis);
-        let depends_on_seed = registry.cluster().is_some_and(seed_load::applies_to);
+        let depends_on_seed = registry.program_config().is_some_and(seed_load::applies_to);
         if depends_on_seed && (options.clients == Some(0) || length_ms == Some(0) || options.rate == Some(0)) {
             return Err(config_error(&"the number of clients, the duration and the rate must be greater than 0"));
         }
@@ -137,7 +143,7 @@ impl Spec {
             netsplit: env!("CARGO_PKG_VERSION").into(),
             name: validate_name(options.name.as_deref().unwrap_or(DEFAULT_NAME))?,
             cells: scenarios.cells,
-            cluster: registry.cluster().cloned(),
+            cluster: registry.program_config().cloned(),
             size: RunSize {
                 nodes: options.nodes.unwrap_or(default_nodes),
                 clients: options.clients.unwrap_or(default_clients),

@@ -8,7 +8,7 @@ use rand::RngExt;
 
 use super::canary;
 use super::spec::{RunParams, Spec};
-use crate::plan::{default_mix, seeds};
+use crate::plan::seeds;
 
 /// One in this many runs is repeated in a second process to check determinism. Canary runs are never repeated.
 const RERUN_INTERVAL: u64 = 20;
@@ -54,14 +54,14 @@ impl Spec {
     /// Returns the tasks that take the place of `task` if it tests nothing, in the order in which to try them.
     pub(crate) fn replacements(&self, task: &Task) -> impl Iterator<Item = Task> {
         let RunParams { cell, seed, .. } = &task.draw;
-        let seeds = seeds::replacements(*seed, &cell.nemesis);
+        let seeds = seeds::replacements(*seed, &cell.nemesis, self.deployment());
         seeds.filter(|_| task.cell.is_some()).map(|seed| Task { draw: self.run_params(cell, seed), ..task.clone() })
     }
 
     /// Returns what the cell at `cell_index` adds to the seeds of the campaign. It counts the cells system by system, so
     /// that a run has the same seed in a stored campaign whose systems alternate.
     fn seed_offset(&self, cell_index: usize) -> u64 {
-        if default_mix::enumerates_scenarios(&self.cells[cell_index].nemesis) {
+        if self.deployment().enumerates_scenarios(&self.cells[cell_index].nemesis) {
             return 0;
         }
 

@@ -122,7 +122,7 @@ fn fake_run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
         families: if fault_free_by_anomaly.is_empty() { BTreeSet::new() } else { families },
         found: fault_free_by_anomaly.into_iter().map(make_anomaly).collect(),
         again: None,
-        sometimes: netsplit_diagnosis::checks::goals::Goals::default(),
+        sometimes: netsplit_programs::diagnosis::checks::goals::Goals::default(),
         guesses: Vec::new(),
     };
     RunRecord { number, canary: false, cell: cell.clone(), seed, ended: RunOutcome::Judged(summary) }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_nemesis::NONE;
+use netsplit_programs::config_types::{ProgramCluster, ProgramConfig};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::Offer;
 
@@ -137,7 +137,7 @@ impl Experiment {
 
         let nodes = self.sample.client_facing_nodes();
         let mut minorities = self.largest_minorities(&nodes);
-        if self.sample.deployment().has(ProgramCluster::is_application) {
+        if self.sample.program_config().is_some_and(ProgramCluster::is_application) {
             let mut hosts = self.supporting_hosts();
             // Two nodes have no minority, but one of them can lose the other hosts.
             if nodes.len() == 2 && !hosts.is_empty() {

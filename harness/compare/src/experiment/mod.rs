@@ -23,6 +23,7 @@ use netsplit_checker::History;
 use netsplit_core::exhaustive::SearchError;
 use netsplit_core::exhaustive::placements::Placements;
 use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_programs::config_types::ProgramConfig;
 
 use crate::inputs::regions::Placement;
 use crate::inputs::{ComparedSystem, ComparisonSettings, has_registers};
@@ -219,7 +220,7 @@ impl Experiment {
     /// host.
     fn has_substitute(&self, failed_hosts: &[String]) -> bool {
         let is_only_server = |host: &String| {
-            let image_of = |host: &str| self.sample.deployment().service(host)?.image.as_ref();
+            let image_of = |host: &str| self.sample.service(host)?.image.as_ref();
             image_of(host).is_some()
                 && self.sample.nodes.iter().all(|other| other == host || image_of(other) != image_of(host))
         };

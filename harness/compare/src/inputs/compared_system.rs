@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::variant::Variant;
+use netsplit_programs::config_types::{ProgramCluster, ProgramConfig};
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{REGIONS, Value};
 use netsplit_workloads::Workload;
@@ -39,7 +39,7 @@ pub struct ComparedSystem {
 impl ComparedSystem {
     /// Returns whether the nodes are real programs.
     pub fn is_real(&self) -> bool {
-        self.registry.deployment().has_programs()
+        self.registry.program_config().is_some()
     }
 
     /// Returns the system with its parameters applied, at its default size.
@@ -69,7 +69,7 @@ impl ComparedSystem {
     /// Gives a real program the time that slow links need, and its clients at least the timeout of the simulated systems.
     /// A config's times are written for a local network.
     pub(crate) fn with_timeout_scale(self, timeout_scale: u64) -> ComparedSystem {
-        let Some(cluster) = self.registry.cluster().filter(|_| timeout_scale > 1) else { return self };
+        let Some(cluster) = self.registry.program_config().filter(|_| timeout_scale > 1) else { return self };
         let factor = u32::try_from(timeout_scale).unwrap_or(u32::MAX);
         let cluster = ProgramCluster {
             start: cluster.start.saturating_mul(factor),

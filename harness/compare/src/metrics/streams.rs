@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_core::pause::Outages;
+use netsplit_programs::config_types::ProgramConfig;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::loss::missed_existing_link;
@@ -96,7 +97,8 @@ pub fn after_warm_up(case: &Case) -> Range<Duration> {
 pub(super) fn window(completed_run: &CompletedRun<'_>) -> Option<Window> {
     let CompletedRun { run, trial: Trial { case, results, .. }, settings, placement, .. } = *completed_run;
     // Simulated clients reach every region, so a client that discovers its node would not notice that it is isolated.
-    let escapes_isolation = placement.sites().len() > 1 && case.deployment().has(|cluster| cluster.discover.is_some());
+    let escapes_isolation =
+        placement.sites().len() > 1 && case.program_config().is_some_and(|cluster| cluster.discover.is_some());
 
     let period = match &run.scenario {
         Scenario::Situation(Situation::Partition, _) if escapes_isolation => return None,

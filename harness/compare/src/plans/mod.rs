@@ -25,6 +25,8 @@ pub mod situations;
 pub(crate) use planner::Clients;
 pub use run::{Probe, Run, Scenario};
 
+use netsplit_programs::config_types::ProgramConfig;
+
 use crate::inputs::regions::Placement;
 use crate::inputs::{ComparedSystem, ComparisonSettings, Situation};
 use crate::plan::case::Case;
@@ -91,7 +93,7 @@ impl Run {
             nemesis: self.scenario.nemesis().to_owned(),
             nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit,
-            rate: registry.deployment().get(|cluster| cluster.rate).unwrap_or(requests::DEFAULT_RATE),
+            rate: registry.program_config().map_or_default(|cluster| cluster.rate).unwrap_or(requests::DEFAULT_RATE),
             latency: settings.latency,
             ..Config::default()
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::data::DataType;
+use netsplit_programs::config_types::ProgramConfig;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Offer;
@@ -63,7 +64,7 @@ pub(super) fn has_independent_requests(case: &Case) -> bool {
 }
 
 fn generate_standard_mix(plan: &Plan, length_ms: u64) -> Vec<Script> {
-    let rate = plan.deployment().get(|cluster| cluster.rate).unwrap_or(DEFAULT_RATE).min(DEFAULT_RATE);
+    let rate = plan.program_config().map_or_default(|cluster| cluster.rate).unwrap_or(DEFAULT_RATE).min(DEFAULT_RATE);
     let length = Duration::from_millis(length_ms);
     let shape = WorkloadShape { nodes: plan.finale_nodes.clone(), clients: 1, length, rate };
     let round_length = usize::try_from(length.as_secs() * u64::from(rate) / MAX_ROUNDS).unwrap_or(usize::MAX);

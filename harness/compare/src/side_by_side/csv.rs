@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_report::table::{Table, format_or_empty};
+use netsplit_core::report::table::{Table, format_or_empty};
 use netsplit_runtime::system::Offer;
 
 use crate::inputs::Situation;

@@ -1,6 +1,6 @@
 //! Renders the screen of a comparison as Markdown, for a design document.
 
-use netsplit_report::escaped_for_markdown;
+use netsplit_core::report::escaped_for_markdown;
 
 use super::summary::Summary;
 use super::{Conclusions, grid, notes, overview, remarks};

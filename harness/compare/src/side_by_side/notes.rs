@@ -1,6 +1,7 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
 use netsplit_core::judge::assessment::AnomalyClass;
+use netsplit_programs::config_types::ProgramConfig;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
@@ -201,7 +202,7 @@ fn describe_failed_requests(profile: &Profile) -> Option<String> {
 
 /// Says that the title's latency does not apply to a column.
 fn describe_local_network(profile: &Profile) -> Option<String> {
-    let is_local = profile.compared_system.registry.deployment().application().local_network;
+    let is_local = profile.compared_system.registry.application().local_network;
     (is_local && profile.settings.latency.is_default() && profile.settings.regions.is_none()).then(|| {
         format!("{}: its services are only 0.1 ms apart, because its config sets `local_network`.", profile.label())
     })

@@ -2,7 +2,7 @@
 //! row per metric, or the reverse if a comparison has many systems.
 
 use maud::{Html, html};
-use netsplit_report::table::{Table, wrapped};
+use netsplit_core::report::table::{Table, wrapped};
 
 use crate::table::Scorecard;
 use crate::wording::cell::{TableCell, Tone};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use netsplit_core::report::table::{Row, Table};
 use netsplit_core::untrusted;
-use netsplit_report::table::{Row, Table};
 use serde::Serialize;
 
 use crate::inputs::ComparisonSettings;

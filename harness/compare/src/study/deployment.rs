@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::MAX_NODES;
+use netsplit_core::deployment::MAX_NODES;
 use netsplit_core::suggestions::unknown_name_message;
 use netsplit_core::variant::is_region_name;
 

@@ -29,7 +29,7 @@ mod tests;
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_core::config::MAX_NODES;
+use netsplit_core::deployment::MAX_NODES;
 use netsplit_core::untrusted;
 use toml::de::DeTable;
 

@@ -6,7 +6,7 @@ mod properties;
 mod situations;
 
 use netsplit_core::design::Design;
-use netsplit_report::table::Table;
+use netsplit_core::report::table::Table;
 use netsplit_runtime::system::System;
 
 use super::evaluation::compare_with_limit;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::judge::claims::actual_claims;
 use netsplit_core::settings::{Setting, VariantSettings};
+use netsplit_programs::config_types::ProgramConfig;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 
@@ -243,7 +244,7 @@ impl Profile {
     /// Returns whether the system is a link shortener without `feature`. `[links]` does not say whether clicks are
     /// counted.
     pub(crate) fn lacks(&self, feature: Offer) -> bool {
-        let has_links = self.compared_system.registry.deployment().application().links.is_some();
+        let has_links = self.compared_system.registry.application().links.is_some();
         let is_unknown = has_links && feature == Offer::Count;
         self.compared_system.is_shortener() && !self.compared_system.system.offers.contains(&feature) && !is_unknown
     }

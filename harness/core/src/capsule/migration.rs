@@ -2,7 +2,8 @@
 //! file never changes.
 //!
 //! A format describes only the layout of a plan. Every plan runs on today's simulator, so an earlier behavior survives
-//! only if it is a setting that users can choose.
+//! only if it is a setting that users can choose. The [loader](crate::deployment::Loader) converts the config of real
+//! programs.
 //!
 //! | In the file | After the migration |
 //! |---|---|
@@ -11,16 +12,11 @@
 //! | An entry in `syncs_ms` for every host, up to format 12 | The lowest becomes `normal_sync_ms`, if it is below 30 ms. |
 //! | The capsule's `engine`, which only real programs had | `simulator`, whose numbers continue those of `engine` |
 //! | `redis-failover` with `wait`, in format 4 | The parameter `replication=batch` |
-//! | A config file without a `date`, in format 4 | `retry = "never"` |
-//! | An HTTP write of a config file, in format 4 | The statuses 202 and 207 in `ok`, and 429 in `refused` |
 //! | A playground address of formats 9 to 12, or without a format | The same steps |
 
 use std::ops::RangeInclusive;
 
 use super::Capsule;
-use crate::config::ProgramCluster;
-use crate::config::clients::Retry;
-use crate::config::request::{ProtocolCall, Request};
 use crate::plan::{CLIENTS, FORMAT, Plan};
 use crate::system_name::SystemName;
 
@@ -37,11 +33,6 @@ pub(super) fn upgrade(capsule: &mut Capsule) {
     }
     if capsule.plan.format == 4 {
         keep_batched_replication(capsule);
-
-        // A built-in server has no config file, and therefore none of these settings.
-        if let Some(cluster) = capsule.plan.cluster.as_mut().filter(|cluster| cluster.file.is_some()) {
-            keep_client_settings(cluster);
-        }
     }
     capsule.plan.format = FORMAT;
 }
@@ -76,40 +67,4 @@ fn keep_batched_replication(capsule: &mut Capsule) {
     if let Some(signature) = capsule.bug.as_mut().and_then(|bug| bug.signature.as_mut()) {
         signature.system.clone_from(&capsule.plan.system);
     }
-}
-
-fn keep_client_settings(cluster: &mut ProgramCluster) {
-    if cluster.date.is_none() {
-        cluster.retry.get_or_insert(Retry::Never);
-    }
-
-    for request in table_writes(cluster).filter(|request| is_http(request)) {
-        for status in [202, 207] {
-            if !is_listed(request, status) {
-                request.ok.push(status);
-            }
-        }
-        if !is_listed(request, 429) {
-            request.refused.push(429);
-        }
-    }
-}
-
-/// Returns the requests with which the tables, such as `[registers]`, change data.
-fn table_writes(cluster: &mut ProgramCluster) -> impl Iterator<Item = &mut Request> {
-    let ProgramCluster { registers, set, counter, lists, .. } = cluster;
-    registers
-        .iter_mut()
-        .flat_map(|registers| std::iter::once(&mut registers.write).chain(&mut registers.cas))
-        .chain(set.iter_mut().map(|set| &mut set.add))
-        .chain(counter.iter_mut().map(|counter| &mut counter.increment))
-        .chain(lists.iter_mut().map(|lists| &mut lists.append))
-}
-
-fn is_http(request: &Request) -> bool {
-    matches!(request.call(), ProtocolCall::Http(..))
-}
-
-fn is_listed(request: &Request, status: u16) -> bool {
-    request.ok.contains(&status) || request.refused.contains(&status)
 }

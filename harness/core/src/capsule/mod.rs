@@ -4,8 +4,9 @@
 mod bug;
 pub mod migration;
 mod provenance;
+mod storage;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -14,8 +15,6 @@ use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
 use self::migration::READABLE_FORMATS;
-use crate::config::{ProgramCluster, ProgramDigests, plugin};
-use crate::deployment::Slot;
 use crate::judge::{Overall, Results};
 #[doc(hidden)]
 pub use crate::output_dir::latest::require_replaceable_latest;
@@ -33,6 +32,7 @@ use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
 #[doc(hidden)]
 pub use provenance::Provenance;
+pub use storage::{ProgramDigests, Storage};
 
 /// The value of the `what` field, which identifies a file as a capsule.
 const FILE_TYPE_MARKER: &str = "netsplit capsule";
@@ -84,21 +84,6 @@ pub struct Capsule {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provenance: Option<Provenance>,
 }
-
-/// Connects the capsules of real programs to the files of this machine.
-pub trait Checkout: Sync {
-    /// Returns the SHA-256 of each host file that a run of `plan` has read.
-    fn file_digests(&self, plan: &Plan, files_read: &[PathBuf]) -> ProgramDigests;
-
-    /// Points the capsule from `path` at its project, and restores the secrets and the recorded `PATH` values.
-    fn restore(&self, capsule: &mut Capsule, path: &Path, search_paths: BTreeMap<String, String>);
-
-    /// Returns whether the capsule from `path` needs a project or a config file that is not here.
-    fn lacks_project(&self, capsule: &Capsule, path: &Path) -> bool;
-}
-
-/// The implementation of [`Checkout`].
-pub static CHECKOUT: Slot<dyn Checkout> = Slot::empty();
 
 /// The reason that a file cannot be loaded as a capsule.
 #[derive(Debug, thiserror::Error)]
@@ -184,12 +169,11 @@ pub fn capsule_path(path: &Path) -> PathBuf {
 impl Capsule {
     /// Creates the capsule for a finished run.
     pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
-        let deployment = plan.deployment();
         Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             redis_version,
-            programs: deployment.without_secret_files(deployment.get(ProgramCluster::program_digests)),
+            programs: plan.deployment.stored_program_digests(),
             files: ProgramDigests::new(),
             simulator: SIMULATOR_REVISION,
             verdict: results.overall,
@@ -210,10 +194,7 @@ impl Capsule {
     #[must_use]
     #[doc(hidden)]
     pub fn with_file_digests(self, recording: &Recording) -> Capsule {
-        if recording.files_read.is_empty() {
-            return self;
-        }
-        Capsule { files: CHECKOUT.get().file_digests(&self.plan, &recording.files_read), ..self }
+        Capsule { files: self.plan.deployment.file_digests(&recording.files_read), ..self }
     }
 
     /// Reads a capsule. The file may be untrusted, so sizes and names are validated before anything runs. A plan of an
@@ -241,12 +222,10 @@ impl Capsule {
             return Err(CapsuleError::Format { format, version });
         }
         let mut capsule: Capsule = serde_json::from_slice(&bytes)?;
+        capsule.plan.deployment = registry.deploy(&capsule.plan)?;
         migration::upgrade(&mut capsule);
         capsule.validate_printed_fields()?;
-        if let Some(checkout) = CHECKOUT.for_programs(capsule.plan.deployment()) {
-            let search_paths = capsule.provenance.as_ref().map_or_default(|provenance| provenance.search_paths.clone());
-            checkout.restore(&mut capsule, path, search_paths);
-        }
+        capsule.plan.deployment.clone().restore(&mut capsule, path);
         let case = Case::from_plan(capsule.plan.clone(), registry)?;
         Ok((capsule, case))
     }
@@ -254,7 +233,7 @@ impl Capsule {
     /// Returns a copy without secrets and values from the environment.
     fn to_stored(&self) -> Capsule {
         let mut stored = self.clone();
-        stored.plan.cluster = self.plan.deployment().get(|config| Some(config.without_external_values()));
+        stored.plan.deployment = self.plan.deployment.without_secrets().unwrap_or(stored.plan.deployment);
         stored
     }
 
@@ -301,17 +280,6 @@ pub const FIGURE_FILE: &str = "figure.svg";
 /// The output files of a run, as pairs of file name and contents.
 pub type OutputFiles = Vec<(&'static str, Vec<u8>)>;
 
-impl Recording {
-    /// Returns the contents of `log.txt`: the log, followed by the crashes and their backtraces.
-    #[doc(hidden)]
-    pub fn log_with_crashes(&self) -> String {
-        if self.crashes().is_empty() {
-            return self.log.clone();
-        }
-        self.log.clone() + &plugin::program_support().describe_crashes(self.crashes())
-    }
-}
-
 /// Builds the output files of a run from the contents of the history files and of `results.json`.
 pub(crate) fn serialize_files(
     capsule: &Capsule,
@@ -324,13 +292,13 @@ pub(crate) fn serialize_files(
         let mut bytes = Vec::new();
         formats::write(format, history, &mut bytes).map(|()| bytes)
     };
-    let provenance = capsule.plan.deployment().has_programs().then(|| Provenance::new(recording));
+    let provenance = capsule.plan.deployment.provenance(recording);
     let mut files = vec![
         ("capsule.json", untrusted::pretty_json(&Capsule { provenance, ..capsule.to_stored() }).into_bytes()),
         ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", serialize_history(Format::Jsonl)?),
         ("history.csv", serialize_history(Format::Csv)?),
-        (LOG_FILE, recording.log_with_crashes().into_bytes()),
+        (LOG_FILE, capsule.plan.deployment.log_file(recording).into_bytes()),
     ];
     files.extend(reports);
     Ok(files)

@@ -6,7 +6,6 @@ use std::fs;
 
 use serde::{Deserialize, Serialize};
 
-use crate::config::plugin::program_support;
 use crate::recording::Recording;
 use crate::recording::content_digest::ContentDigest;
 use crate::untrusted::sanitize;
@@ -28,7 +27,7 @@ pub struct Provenance {
     host: Host,
     /// The `PATH` of each service's node. The empty name denotes the commands that run on a separate machine.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) search_paths: BTreeMap<String, String>,
+    pub search_paths: BTreeMap<String, String>,
 }
 
 /// The properties of a machine that the engine cannot hide completely.
@@ -43,20 +42,21 @@ struct Host {
 }
 
 impl Provenance {
-    /// Describes a run that this machine has recorded.
-    pub(super) fn new(recording: &Recording) -> Provenance {
+    /// Describes a run that this machine has recorded. `fixed_addresses` is whether it could turn off the randomization of
+    /// memory addresses.
+    pub fn new(recording: &Recording, fixed_addresses: bool) -> Provenance {
         Provenance {
             contents: ContentDigest::new(recording),
-            host: Host::current(),
+            host: Host::current(fixed_addresses),
             search_paths: recording.contents.annotations.search_paths.clone(),
         }
     }
 
-    /// Describes each way in which this machine differs from the machine that recorded the run. The texts are safe to
-    /// print.
-    pub fn host_differences(&self, replay: &Recording) -> Vec<String> {
-        let mut differences = self.host.differences(&Host::current());
-        let current_paths = &replay.contents.annotations.search_paths;
+    /// Describes each way in which the machine of a `replay` differs from the machine that recorded the run. The texts are
+    /// safe to print.
+    pub fn host_differences(&self, replay: &Provenance) -> Vec<String> {
+        let mut differences = self.host.differences(&replay.host);
+        let current_paths = &replay.search_paths;
         differences.extend(self.search_paths.iter().find_map(|(node, recorded_path)| {
             let current_path = current_paths.get(node).filter(|current_path| *current_path != recorded_path)?;
             let owner = if node.is_empty() { "commands" } else { node };
@@ -67,7 +67,7 @@ impl Provenance {
 }
 
 impl Host {
-    fn current() -> Host {
+    fn current(fixed_addresses: bool) -> Host {
         let read = |path| fs::read_to_string(path).unwrap_or_default();
         let cpuinfo = read("/proc/cpuinfo");
         let field = |name: &str| {
@@ -79,7 +79,7 @@ impl Host {
             kernel: read("/proc/sys/kernel/osrelease").trim().to_owned(),
             cpu: field("model name").to_owned(),
             cpu_features: field("flags").split(' ').filter(is_feature).collect::<Vec<_>>().join(" "),
-            fixed_addresses: program_support().has_fixed_addresses(),
+            fixed_addresses,
         }
     }
 

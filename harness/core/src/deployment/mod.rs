@@ -1,60 +1,47 @@
 //! What runs on the nodes: Rust code, or the real programs of a config.
 //!
-//! A stage whose work depends on that declares a small trait, and implements it for [`Simulated`]. `netsplit-programs` has
-//! the only other implementation, which reaches the stage through a [`Slot`]. A stage with a single step needs only a
-//! function.
+//! Every plan holds a [`Deployment`]. Each stage declares its own part of that trait, and the provided methods of each
+//! part do the work for Rust nodes. `netsplit-programs` overrides them, so no stage asks what kind of node it has.
 
-mod config;
+mod layout;
 mod node_kind;
+mod planned;
 mod protocols;
 mod rust_nodes;
 mod settings;
 
-use std::sync::OnceLock;
+use std::any::Any;
+use std::sync::Arc;
 
-pub use self::config::Deployment;
+pub use self::layout::{Layout, MAX_NODES, Waits};
 pub(crate) use self::node_kind::LOCAL_REQUEST_TIMEOUT;
 pub use self::node_kind::{ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, OuterPhases, Timing};
+pub use self::planned::PlannedDeployment;
 pub use self::protocols::{CallAttempt, MessageProtocol, RunSelection, Server};
 pub use self::rust_nodes::RustNodes;
 pub use self::settings::NodeSettings;
-use crate::config::ProgramCluster;
-use crate::config::plugin::program_plugin;
+use crate::capsule::Storage;
+use crate::judge::Judge;
+use crate::plan::faults::Planner;
+use crate::regressions::Project;
+use crate::report::Narrator;
+use crate::shrink::Shrinker;
+use crate::simulate::Simulator;
 
-/// Implements the trait of each stage for runs in which every host is Rust code inside the simulation.
-pub struct Simulated;
-
-/// Holds the implementation of a stage's trait for real programs.
-pub struct Slot<T: ?Sized + 'static>(OnceLock<&'static T>);
-
-impl<T: ?Sized> Slot<T> {
-    pub(crate) const fn empty() -> Slot<T> {
-        Slot(OnceLock::new())
-    }
-
-    /// Stores the implementation. Only the first call has an effect.
-    pub fn fill(&self, programs: &'static T) {
-        self.0.get_or_init(|| programs);
-    }
-
-    /// Returns the implementation. Panics if `netsplit-programs` is not linked.
-    pub fn get(&self) -> &'static T {
-        (program_plugin().fill_slots)();
-        self.0.get().expect("the plugin fills every slot")
-    }
-
-    /// Returns the implementation if the nodes are real programs.
-    pub(crate) fn for_programs(&self, deployment: Deployment<'_>) -> Option<&'static T> {
-        deployment.has_programs().then(|| self.get())
-    }
-
-    /// Returns the implementation that suits a run.
-    pub(crate) fn select(&self, has_programs: bool, simulated: &'static T) -> &'static T {
-        if has_programs { self.get() } else { simulated }
-    }
+/// What runs on the nodes. It has one part for each stage of a run.
+pub trait Deployment:
+    Layout + Planner + Simulator + Judge + Shrinker + Narrator + Storage + Project + Any + Send + Sync
+{
 }
 
-type KindOfConfig = dyn Fn(&ProgramCluster) -> Box<dyn NodeKind + '_> + Sync;
+/// Creates the deployments that have real programs. A [`Registry`](crate::registry::Registry) has at most one loader.
+pub trait Loader: Sync {
+    /// Returns the deployment of a `config` that was stored in a plan of the given `format`.
+    fn load(&self, config: &serde_json::Value, format: u32) -> Result<Arc<dyn Deployment>, String>;
 
-/// The function that returns the kind of a config's nodes.
-pub static NODE_KINDS: Slot<KindOfConfig> = Slot::empty();
+    /// Returns the deployment of Rust nodes whose Redis is a real server.
+    fn real_redis(&self) -> Arc<dyn Deployment>;
+
+    /// Returns the names of the built-in servers.
+    fn server_names(&self) -> Vec<&'static str>;
+}

@@ -7,13 +7,30 @@ use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::net::Net;
 use netsplit_workloads::{Client, Workload};
 
-use super::{ClientRun, DEFAULT_TICK_MS, NodeKind, NodeSettings, Timing};
+use super::{ClientRun, DEFAULT_TICK_MS, Deployment, Layout, NodeKind, NodeSettings, Timing};
+use crate::capsule::Storage;
+use crate::judge::Judge;
+use crate::plan::faults::Planner;
+use crate::regressions::Project;
+use crate::report::Narrator;
+use crate::shrink::Shrinker;
+use crate::simulate::Simulator;
 
 /// The time allowed for the setup phase, if the run has a setup phase.
 const SETUP_DURATION: Duration = Duration::from_secs(3);
 
 /// Rust nodes. The system defines how a node starts, and the workload defines how clients call it.
 pub struct RustNodes;
+
+impl Deployment for RustNodes {}
+impl Layout for RustNodes {}
+impl Planner for RustNodes {}
+impl Simulator for RustNodes {}
+impl Judge for RustNodes {}
+impl Shrinker for RustNodes {}
+impl Narrator for RustNodes {}
+impl Storage for RustNodes {}
+impl Project for RustNodes {}
 
 impl NodeKind for RustNodes {
     fn settings(&self) -> NodeSettings {

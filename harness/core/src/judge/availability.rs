@@ -70,8 +70,7 @@ impl<'h> MainPhase<'h> {
         } else {
             RunConditions::Slow
         };
-        // A test command is not a single request, so the request timeout does not apply to it.
-        let timeout_ms = if case.test_commands().is_some() { u64::MAX } else { case.deadline_ms };
+        let timeout_ms = if case.deployment.has_request_timeout(case) { case.deadline_ms } else { u64::MAX };
         let reads_are_transactions = case.workload.needs.contains(&Offer::Transactions);
         MainPhase { operations, request_timeout: Duration::from_millis(timeout_ms), conditions, reads_are_transactions }
     }

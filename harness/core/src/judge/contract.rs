@@ -10,7 +10,6 @@ use netsplit_workloads::set_rmw::SET_RMW;
 use serde::{Deserialize, Serialize};
 
 use super::claims::{declared_loss_reasons, intended_claims};
-use super::guarantee::disclaimed_guarantees;
 use crate::model::{self, Model};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{can_confirm, describe_untestable_model, is_ping_pong_or_shortener};
@@ -119,7 +118,7 @@ impl Contract {
             counts_anomalies: is_ping_pong_or_shortener(system) || model == Model::Durable,
             excluded_faults: excluded_faults(case, &claims),
             expects_faults: registry.system(system.base_name()).is_ok_and(covers_faults),
-            disclaimed: disclaimed_guarantees(case),
+            disclaimed: case.deployment.disclaimed_guarantees(),
         }
     }
 

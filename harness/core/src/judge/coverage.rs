@@ -224,7 +224,7 @@ impl Coverage {
             }
         }
         let nodes = if plan.settings().has_services {
-            plan.deployment().client_facing_nodes(&plan.nodes)
+            plan.deployment.client_facing_nodes(&plan.nodes)
         } else {
             plan.nodes.clone()
         };

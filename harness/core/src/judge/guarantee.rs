@@ -3,7 +3,6 @@
 use netsplit_runtime::system::Level;
 
 use super::CheckerResult;
-use crate::config::ProgramCluster;
 use crate::model;
 use crate::plan::case::Case;
 
@@ -19,17 +18,19 @@ pub struct Guarantee {
     pub level: Option<Level>,
 }
 
-const DURABILITY: &str = "durability";
+/// The name of the guarantee that no acknowledged write is lost.
+pub const DURABILITY: &str = "durability";
 const DURABILITY_DEFINITION: &str =
     "No acknowledged write is lost, and reads return only values that may have been written";
 const COUNTER_ACCURACY_DEFINITION: &str = "Every acknowledged increment is counted exactly once";
 const ATOMICITY_DEFINITION: &str =
     "A transaction takes effect completely or not at all, and no reader sees only part of it";
 const ISOLATION: &str = "transaction isolation";
-const SERIALIZABILITY: &str = "serializability";
+/// The name of serializability.
+pub const SERIALIZABILITY: &str = "serializability";
 
 /// The name of linearizability for transactions.
-const STRICT_SERIALIZABILITY: &str = "strict serializability";
+pub const STRICT_SERIALIZABILITY: &str = "strict serializability";
 
 /// The guarantees that do not depend on the system. Each entry has the checker's name, the guarantee's name and its
 /// definition.
@@ -85,17 +86,6 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("swaps", "atomicity and isolation", ATOMICITY_DEFINITION),
     ("unique", "uniqueness", "No ID is returned twice"),
     ("word-count", "exactly-once processing", "Every word of an accepted text is counted exactly once"),
-];
-
-/// Guarantees that netsplit checks but that a built-in server's documentation disclaims. Each entry lists the servers
-/// and then the guarantees.
-pub const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
-    (&["mongodb", "redis-cluster", "redis-sentinel", "redis-server-everysec"], &[DURABILITY, "linearizability"]),
-    (
-        &["etcd-serializable", "mongodb-local-reads", "mongodb-majority-reads", "postgres-standby", "zookeeper"],
-        &["linearizability"],
-    ),
-    (&["postgres-read-committed"], &[SERIALIZABILITY, STRICT_SERIALIZABILITY]),
 ];
 
 impl Guarantee {
@@ -161,11 +151,4 @@ impl Guarantee {
     pub fn from_level(level: Level) -> Guarantee {
         Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::definition(level)) }
     }
-}
-
-/// Returns the guarantees that the documentation of a built-in server denies for its configuration.
-pub(super) fn disclaimed_guarantees(case: &Case) -> &'static [&'static str] {
-    let Some(server) = case.deployment().get(ProgramCluster::built_in_server) else { return &[] };
-    let entry = DISCLAIMED_GUARANTEES.iter().find(|(servers, _)| servers.contains(&server.name));
-    entry.map_or(&[], |(_, guarantees)| guarantees)
 }

@@ -9,6 +9,9 @@ use netsplit_runtime::node::monitor::{Invariant, Violation};
 use crate::judge::CheckerResult;
 use crate::recording::format_timestamp;
 
+/// The name of the checker for the numbers that must never decrease.
+pub const MONOTONIC_CHECKER: &str = "monotonic-numbers";
+
 /// Explains why a node must vote only once per term.
 const QUORUM_INTERSECTION_NOTE: &str = "A leader needs votes from a majority, and any two majorities share a node. A term therefore has only one \
      leader, provided that each node votes only once.";

@@ -57,7 +57,7 @@ use serde::{Deserialize, Serialize};
 pub use self::effects::Effect;
 use self::effects::measure_effects;
 use self::experiment::Experiment;
-pub use self::run::{JUDGE, Judge, Run, run_checkers};
+pub use self::run::{Judge, Run, run_checkers};
 pub use self::signature::Signature;
 use self::sources::CommonSources;
 use self::stats::{Stats, Summary};
@@ -173,7 +173,7 @@ impl Results {
             fault_effects: &effects,
             missing_evidence: sources::missing_evidence(run),
         };
-        let judgment = precedence::judge(&*run::judge(run.case).sources(common));
+        let judgment = precedence::judge(&*run.case.deployment.sources(common));
 
         let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
         let sends = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);

@@ -3,9 +3,8 @@
 use std::borrow::Cow;
 
 use netsplit_checker::facts::{Facts, HistoryChecks, Schema};
-use netsplit_checker::lint;
 use netsplit_checker::specification::{QuietPhase, is_quiet};
-use netsplit_checker::{Cause, History, Verdict};
+use netsplit_checker::{Cause, History, Verdict, lint};
 use netsplit_runtime::system::{LossReason, Offer};
 use netsplit_workloads::ConsistencyGuarantee;
 use netsplit_workloads::quiet::covers_whole_api;
@@ -16,8 +15,8 @@ use super::decide::{Decision, Outcome, decide};
 use super::precedence::Sources;
 use super::sources::CommonSources;
 use super::{CheckerResult, durability, surviving_copies};
-use crate::deployment::{Simulated, Slot};
 use crate::model::Model;
+use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::recording::action_record::is_response;
@@ -116,7 +115,7 @@ impl<'r> Run<'r> {
     pub(super) fn checks_of(&self, model: Model) -> HistoryChecks<'r> {
         let Run { case, contract, facts, .. } = self;
         let chosen = if model == contract.model { case.model } else { Some(model) };
-        let mut checks = judge(case).history_checks(self, chosen);
+        let mut checks = case.deployment.history_checks(self, chosen);
 
         let has_quiet_phase =
             covers_whole_api(case.workload.name) && facts.operations.iter().any(|operation| is_quiet(operation.f()));
@@ -140,31 +139,38 @@ impl<'r> Run<'r> {
     }
 }
 
-/// Chooses the checkers and the other sources of findings for a run.
-pub trait Judge: Sync {
+/// The part of a deployment that chooses the checkers and the other sources of findings.
+pub trait Judge {
     /// Returns the checkers of the `chosen` model, or else of the system's claim.
-    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h>;
-
-    /// Returns the sources of findings, given those that every run has.
-    fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r>;
-}
-
-impl Judge for Simulated {
     fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {
         let checkers = run.guarantee(chosen).map(|guarantee| run.case.checkers(guarantee, run.errors));
         HistoryChecks { history: Cow::Borrowed(run.history), checkers: checkers.unwrap_or_default() }
     }
 
+    /// Returns the sources of findings, given those that every run has.
     fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r> {
         Box::new(common)
     }
-}
 
-/// The judge of real programs.
-pub static JUDGE: Slot<dyn Judge> = Slot::empty();
+    /// Returns whether the request timeout applies to the operations of `plan`.
+    fn has_request_timeout(&self, _plan: &Plan) -> bool {
+        true
+    }
 
-pub(super) fn judge(case: &Case) -> &'static dyn Judge {
-    JUDGE.select(case.has_real_programs(), &Simulated)
+    /// Returns whether the checkers need the history to list the hosts of each fault.
+    fn needs_fault_hosts(&self, _plan: &Plan) -> bool {
+        false
+    }
+
+    /// Returns the guarantees that the documentation of the system denies.
+    fn disclaimed_guarantees(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Returns a sentence, without its period, if the latencies of `plan` can explain a timeout.
+    fn latency_advice(&self, _plan: &Plan) -> Option<String> {
+        None
+    }
 }
 
 /// Returns how to read the `history` of a run of `case`.

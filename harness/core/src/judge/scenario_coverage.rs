@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use super::Results;
 use crate::plan::case::Case;
-use crate::plan::faults::planner;
 
 /// The contribution of one run to the coverage of an application.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -30,7 +29,7 @@ impl RunCoverage {
         let has_hit = |id: u32| results.effects.iter().any(|effect| effect.step == id && effect.is_effective());
         let call_steps = case.schedule.iter().filter(|step| matches!(step.fault, Fault::Call { .. }));
         RunCoverage {
-            scenario_count: planner(&case.registry).count_scenarios(case).and_then(NonZeroU64::new),
+            scenario_count: case.registry.deployment().count_scenarios(case).and_then(NonZeroU64::new),
             missed_calls: call_steps.map(|step| step.id).filter(|id| !has_hit(*id)).collect(),
         }
     }

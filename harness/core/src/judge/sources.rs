@@ -46,7 +46,7 @@ impl Sources for CommonSources<'_> {
             Source::Invariants if case.has_unclaimed_faults() || case.model == Some(Model::Durable) => Vec::new(),
             Source::Invariants => results(recording.contradictions.iter().map(invariants::violation_to_result)),
             Source::Unanswered => results(unanswered::check_unanswered_requests(case, operations)),
-            Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
+            Source::Timeouts => results(main_phase.timeout_finding(case.deployment.latency_advice(case).as_deref())),
             Source::IdleFaults => {
                 Vec::from_iter(find_idle_faults(self).map(|reason| Detection::Vacuous(reason.into())))
             }

@@ -16,10 +16,9 @@ use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::ping::{PING, PING_API};
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
-use crate::deployment::{ClientRun, NodeKind};
+use crate::deployment::{ClientRun, NodeKind, PlannedDeployment};
 use crate::hooks::{Hooks, Threshold};
 use crate::model::{self, Model};
-use crate::plan::faults::planner;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
 use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
@@ -61,14 +60,17 @@ impl Case {
     pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
         let plan = generate_plan(seed, config, registry)?;
         let case = Case::from_plan(plan, registry)?;
-        planner(registry).finish_case(case)
+        registry.deployment().finish_case(case)
     }
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
-    pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
-        plan.deployment().validate(plan.redis == super::RedisKind::Server).map_err(BadConfig::Inconsistent)?;
+    pub fn from_plan(mut plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
+        plan.deployment = registry.deploy(&plan)?;
+        if let Some(reason) = plan.deployment.node_kind().validation_error() {
+            return Err(BadConfig::Inconsistent(reason));
+        }
 
-        let registry = registry.with_optional_cluster(plan.cluster.as_ref());
+        let registry = registry.with_deployment(&plan.deployment);
         let system = registry.variant(&plan.system, Some(plan.nodes.len()))?.system;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
@@ -104,34 +106,29 @@ impl Case {
         timeout.map_or_else(|| self.timeout_scale(), |timeout| scale_for_timeout(timeout, &self.latencies))
     }
 
-    /// Returns whether a node or Redis is a real program.
-    pub(crate) fn has_real_programs(&self) -> bool {
-        self.deployment().has_programs() || self.system.redis.is_some() && self.redis == super::RedisKind::Server
-    }
-
     /// Returns the kind of the nodes.
     #[doc(hidden)]
     pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
-        self.deployment().node_kind()
+        self.deployment.node_kind()
     }
 
     /// Returns the nodes that receive client requests.
     #[doc(hidden)]
     pub fn client_facing_nodes(&self) -> Vec<String> {
-        self.deployment().client_facing_nodes(&self.nodes)
+        self.deployment.client_facing_nodes(&self.nodes)
     }
 
     /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it, and the
     /// case's model.
     #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
-        self.deployment().system_flags(system, self.model)
+        self.deployment.system_flags(system, self.model)
     }
 
     /// Returns the hosts that can fail. A job is not a host.
     #[doc(hidden)]
     pub fn fallible_hosts(&self) -> Vec<String> {
-        self.cluster().hosts().into_iter().filter(|host| !self.deployment().is_job(host)).collect()
+        self.cluster().hosts().into_iter().filter(|host| !self.deployment.is_job(host)).collect()
     }
 
     /// Creates a client for the workload. Each request uses the plan's timeout.
@@ -162,7 +159,7 @@ impl Case {
     #[doc(hidden)]
     pub fn fits_playground(&self) -> bool {
         let step_count = self.schedule.len() + self.scripted_op_count();
-        let is_simulated = !self.deployment().has_programs() && self.redis == super::RedisKind::Embedded;
+        let is_simulated = self.deployment.has_no_config() && self.redis == super::RedisKind::Embedded;
         is_simulated && self.nodes.len() <= 7 && step_count <= 100 && self.length_ms <= 120_000
     }
 
@@ -174,7 +171,8 @@ impl Case {
     /// Returns a case with the same operations and faults that runs on the variant `name`.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
-        self.with_plan(Plan { system: name.to_owned(), cluster: self.deployment().variant(name), ..self.plan.clone() })
+        let deployment = PlannedDeployment::Loaded(self.deployment.for_variant(name));
+        self.with_plan(Plan { system: name.to_owned(), deployment, ..self.plan.clone() })
     }
 
     /// Returns the same run, checked against `model`.
@@ -299,7 +297,7 @@ pub(super) fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
 
 /// Returns the reason if a fault of `plan` cannot be applied to its nodes.
 fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
-    let node_kind = plan.deployment().node_kind();
+    let node_kind = plan.deployment.node_kind();
     let reason = plan.schedule.iter().find_map(|step| match &step.fault {
         Fault::Exec { command, .. } if hooks.actions.contains(&command.as_str()) => None,
         Fault::Exec { command, .. } if !hooks.actions.is_empty() => {
@@ -307,5 +305,5 @@ fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
         }
         fault => node_kind.unsupported_reason(fault.family()),
     });
-    reason.or_else(|| plan.deployment().find_undefined_name(&plan.schedule, &plan.nodes))
+    reason.or_else(|| plan.deployment.find_undefined_name(&plan.schedule, &plan.nodes))
 }

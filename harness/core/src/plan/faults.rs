@@ -22,20 +22,38 @@ use rand_chacha::ChaCha8Rng;
 use super::case::Case;
 use super::default_mix::ScenarioLoad;
 use super::{BadConfig, Config, Latency, to_millis};
-use crate::deployment::{Simulated, Slot, Timing};
+use crate::deployment::Timing;
 use crate::registry::Registry;
 
 /// Ends the search for a swarm with faults, which a system that claims no faults never gets.
 const MAX_SWARM_DRAWS: usize = 100;
 
-/// Plans the faults of a run, and the load and the links that suit them. Rust nodes keep the provided methods.
-pub trait Planner: Sync {
+/// The part of a deployment that plans the faults of a run, and the load and the links that suit them.
+pub trait Planner {
     /// Generates the faults of a plan.
-    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig>;
+    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
+        request.reject_configured_nemeses()?;
+        Ok(request.generate(request.config.time_limit, None))
+    }
+
+    /// Returns whether the default faults are the scenarios of the `application` nemesis.
+    fn uses_application_faults(&self) -> bool {
+        false
+    }
+
+    /// Returns whether `nemesis` uses the seed as an index into its own list of scenarios, instead of drawing random faults.
+    fn enumerates_scenarios(&self, _nemesis: &str) -> bool {
+        false
+    }
+
+    /// Returns whether the default duration depends on the deployment.
+    fn varies_duration(&self) -> bool {
+        false
+    }
 
     /// Returns the default nemeses of `seed`. `mix` has the nemeses that a Rust system gets, and `visit_index` is the
     /// number of earlier seeds with the same workload.
-    fn default_nemeses(&self, _: &Registry, _: &System, _seed: u64, _visit_index: u64, mix: String) -> String {
+    fn default_nemeses(&self, _: &System, _seed: u64, _visit_index: u64, mix: String) -> String {
         mix
     }
 
@@ -57,20 +75,6 @@ pub trait Planner: Sync {
     fn finish_case(&self, case: Case) -> Result<Case, BadConfig> {
         Ok(case)
     }
-}
-
-impl Planner for Simulated {
-    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
-        request.reject_configured_nemeses()?;
-        Ok(request.generate(request.config.time_limit, None))
-    }
-}
-
-/// The planner for real programs.
-pub static PLANNER: Slot<dyn Planner> = Slot::empty();
-
-pub(crate) fn planner(registry: &Registry) -> &'static dyn Planner {
-    PLANNER.for_programs(registry.deployment()).unwrap_or(&Simulated)
 }
 
 /// The faults generated for a plan.

@@ -2,6 +2,8 @@
 //!
 //! Each part draws from its own labeled random stream, so a change to one part leaves the others as they are.
 
+use std::time::Duration;
+
 use netsplit_checker::data::DataType;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
@@ -14,11 +16,9 @@ use netsplit_workloads::retarget::WITHOUT_CLICK;
 use netsplit_workloads::{Script, Workload, WorkloadShape, quiet};
 use rand::RngExt;
 
-use std::time::Duration;
-
 use super::case::build_cluster;
 use super::default_mix::{describe_untestable_model, is_example};
-use super::faults::{FaultRequest, planner};
+use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, Latency, Plan, to_millis};
 use crate::deployment::{OuterPhases, Timing};
@@ -76,8 +76,8 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     }
 
     let request = FaultRequest { seed, config, system: variant.system, cluster, registry, nemeses: requested.clone() };
-    planner(registry).fix_latencies(&request, &timing, &mut latencies);
-    let faults = planner(registry).generate_faults(request)?;
+    registry.deployment().fix_latencies(&request, &timing, &mut latencies);
+    let faults = registry.deployment().generate_faults(request)?;
 
     let mut plan = Plan {
         format: super::FORMAT,
@@ -87,7 +87,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         workload: workload.name.into(),
         nemesis,
         redis: config.redis,
-        cluster: registry.cluster().cloned(),
+        deployment: registry.deployment().clone(),
         nodes,
         tick_ms: timing.tick_ms,
         latencies,

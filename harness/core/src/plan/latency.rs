@@ -11,7 +11,6 @@ use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Latency, Plan, to_millis};
-use crate::config::ProgramCluster;
 use crate::deployment::{DEFAULT_TICK_MS, LOCAL_REQUEST_TIMEOUT};
 
 /// The maximum link latency. It exceeds the latency of a geostationary satellite link.
@@ -93,20 +92,6 @@ impl Plan {
         }
         links.retain(|_, latencies_ms| latencies_ms.len() > 1);
         links
-    }
-
-    /// Returns whether the links between the nodes have the latency of a local network, which a plan stores as zero.
-    #[doc(hidden)]
-    pub fn has_local_network(&self) -> bool {
-        self.deployment().application().local_network
-    }
-
-    /// Returns a sentence, without its period, if the latency between the services can explain a timeout.
-    #[doc(hidden)]
-    pub fn latency_advice(&self) -> Option<String> {
-        let slowest_ms = self.latencies.iter().filter(|link| link.b != super::CLIENTS).map(|link| link.ms).max()?;
-        (slowest_ms > 0 && self.deployment().has(ProgramCluster::is_application)).then(|| format!("The simulated latency adds up to {} ms to each call between services. If a request makes many calls, set \
-                 `local_network = true`", 2 * slowest_ms))
     }
 
     /// Returns the factor by which the example systems multiply their timeouts. It is the latency of the slowest link

@@ -4,9 +4,7 @@
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
-use netsplit_input::MAX_NODES;
-
-use crate::config::ProgramCluster;
+use crate::deployment::MAX_NODES;
 use crate::plan::{BadConfig, Config, Plan, to_millis};
 use crate::registry::Registry;
 
@@ -65,15 +63,13 @@ impl Config {
 
         // A cluster that was built in code or read from a campaign directory has not been validated yet.
         let deployment = registry.deployment();
-        if let Some(reason) = deployment
-            .node_kind()
-            .validation_error()
-            .or_else(|| deployment.get(|cluster| cluster.check_node_count(self.nodes).err()))
+        if let Some(reason) =
+            deployment.node_kind().validation_error().or_else(|| deployment.check_node_count(self.nodes).err())
         {
             return Err(BadConfig::Inconsistent(reason));
         }
 
-        let step_count = operation_count * deployment.get(ProgramCluster::max_steps_per_operation);
+        let step_count = operation_count * deployment.max_steps_per_operation();
         check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)
     }
 }
@@ -107,10 +103,8 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the recovery time in milliseconds", plan.recovery_ms, 1, MAX_WAIT_MS)?;
     check_range("the request timeout in milliseconds", plan.deadline_ms, 1, MAX_WAIT_MS)?;
     // The rules wait concurrently, so only the longest wait adds to the cost.
-    let checks = plan.deployment().application().checks();
-    let longest_wait = checks.map(|(_, _, check)| to_millis(check.time_limit(plan.largest_clock_step()))).max();
-    let tick_count =
-        plan.latest_end_without_checks_ms().saturating_add(longest_wait.unwrap_or_default()) / plan.tick_ms;
+    let waits = plan.deployment.waits(plan);
+    let tick_count = plan.latest_end_of_clients_ms(&waits).saturating_add(to_millis(waits.slowest_rule)) / plan.tick_ms;
     check_range(
         "the size of the run (hosts × ticks, which grows with the nodes, the duration and the timeouts)",
         tick_count.saturating_mul(len_u64(&plan.nodes) + 2),

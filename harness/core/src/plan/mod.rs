@@ -4,15 +4,17 @@
 mod backoff;
 pub mod case;
 pub mod default_mix;
+mod deploy;
 mod events;
 pub mod faults;
 mod generate;
 pub mod latency;
 pub mod limits;
+pub mod logins;
+mod max_length;
 pub mod schedule;
 pub mod seeds;
 pub mod shutdown;
-mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -22,12 +24,10 @@ use netsplit_checker::specification::is_quiet;
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
-use netsplit_workloads::set::MAX_CONCURRENT_LOOKUPS;
 use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
-use crate::config::ProgramCluster;
-use crate::deployment::{Deployment, NodeSettings};
+use crate::deployment::{NodeSettings, PlannedDeployment};
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
@@ -142,7 +142,7 @@ impl Config {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
         let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
         let load_varies = registry.node_kind().server().is_some();
-        let duration_varies = registry.deployment().application().recovery.is_some();
+        let duration_varies = registry.deployment().varies_duration();
         [
             (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
             (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
@@ -190,13 +190,9 @@ pub struct Plan {
     pub nemesis: String,
     /// The Redis implementation to use.
     pub redis: RedisKind,
-    /// The real programs that the nodes run, if any.
-    #[serde(
-        default,
-        skip_serializing_if = "Option::is_none",
-        deserialize_with = "ProgramCluster::deserialize_optional"
-    )]
-    pub cluster: Option<ProgramCluster>,
+    /// What runs on the nodes.
+    #[serde(rename = "cluster", default, skip_serializing_if = "PlannedDeployment::has_no_config")]
+    pub deployment: PlannedDeployment,
     /// The names of the nodes.
     pub nodes: Vec<String>,
     /// The length of one simulation step.
@@ -271,16 +267,7 @@ const MAX_SYNC_MS: u64 = 60_000;
 /// The delay before a client retries a final read.
 pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 
-/// The number of timeouts that a client may incur after the recovery time, in addition to one per final read.
-const EXTRA_TIMEOUTS: u64 = 100;
-
 impl Plan {
-    /// Returns what runs on the nodes.
-    #[doc(hidden)]
-    pub fn deployment(&self) -> Deployment<'_> {
-        Deployment(self.cluster.as_ref())
-    }
-
     /// Returns the period in which the clients run their scripts.
     #[doc(hidden)]
     pub fn main_phase(&self) -> Range<Duration> {
@@ -318,30 +305,6 @@ impl Plan {
         &self.finale[self.final_reads().len()..]
     }
 
-    /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most
-    /// once more, and a node's first read at most twice. Every attempt may time out.
-    pub(crate) fn latest_end_ms(&self) -> u64 {
-        let check_time = self.deployment().application().max_check_time(self.largest_clock_step());
-        self.latest_end_without_checks_ms().saturating_add(to_millis(check_time))
-    }
-
-    pub(crate) fn latest_end_without_checks_ms(&self) -> u64 {
-        let reads_per_client = self.final_reads().len() * self.finale_nodes.len() / self.scripts.len().max(1);
-        // The read of a set looks up each of its arguments.
-        let lookups: usize = self.final_reads().iter().map(|op| op.args.len() / MAX_CONCURRENT_LOOKUPS).sum();
-        let lookups_per_client = lookups * self.finale_nodes.len().div_ceil(self.scripts.len().max(1));
-        let timeouts_ms =
-            (EXTRA_TIMEOUTS + (reads_per_client + lookups_per_client) as u64).saturating_mul(self.deadline_ms);
-        let timeouts_ms = timeouts_ms.saturating_add(self.max_action_ms().saturating_mul(3 + reads_per_client as u64));
-        let timeouts_ms = timeouts_ms.saturating_add(self.max_test_command_ms());
-        let retries_ms =
-            (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
-        let final_reads_ms = self.recovery_ms.saturating_add(timeouts_ms).saturating_add(retries_ms);
-        let waits_ms = self.max_recovery_wait_ms(final_reads_ms).saturating_add(self.max_quiet_phase_ms());
-        let repeated_reads_ms = self.quiet_ms.saturating_add(self.recovery_ms);
-        self.settled_ms().saturating_add(final_reads_ms).saturating_add(repeated_reads_ms).saturating_add(waits_ms)
-    }
-
     /// Returns every client operation in the plan, paired with the node that it is sent to.
     #[doc(hidden)]
     pub fn requests(&self) -> impl Iterator<Item = (&str, &Op)> {
@@ -354,24 +317,20 @@ impl Plan {
     /// Returns whether the clients perform the actions of a config.
     #[doc(hidden)]
     pub fn runs_actions(&self) -> bool {
-        self.deployment().runs_actions(&self.workload)
+        self.deployment.runs_actions(&self.workload)
     }
 
     /// Returns the properties of the plan's nodes.
     #[doc(hidden)]
     pub fn settings(&self) -> NodeSettings {
-        self.deployment().node_kind().settings()
+        self.deployment.node_kind().settings()
     }
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
     pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), String> {
         let hosts = cluster.hosts();
         for (index, node) in self.nodes.iter().enumerate() {
-            // The config's own validation covers the names of its services.
-            let is_valid_name = self.deployment().service(node).is_some()
-                || node.len() <= 32 && node.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-            if node.is_empty()
-                || !is_valid_name
+            if !self.deployment.is_valid_node_name(node)
                 || [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER].contains(&node.as_str())
                 || hosts[index + 1..].contains(node)
             {

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use super::faults::Planner;
+
 /// The most runs that replace one wasted run.
 const MAX_REPLACEMENTS: usize = 3;
 
@@ -11,8 +13,8 @@ const REPLACEMENT_STRIDE: u64 = 1_000_000_000_039;
 /// Returns the seeds that may replace a run whose faults hit nothing or let too few requests through. There are none
 /// unless the seed chose the faults at random.
 #[doc(hidden)]
-pub fn replacements(seed: u64, nemesis: &str) -> impl Iterator<Item = u64> + use<> {
-    let is_random = nemesis != netsplit_nemesis::NONE.name && !super::default_mix::enumerates_scenarios(nemesis);
+pub fn replacements(seed: u64, nemesis: &str, planner: &dyn Planner) -> impl Iterator<Item = u64> + use<> {
+    let is_random = nemesis != netsplit_nemesis::NONE.name && !planner.enumerates_scenarios(nemesis);
     (1..if is_random { 1000 } else { 1 }).map(move |step| seed.wrapping_add(step * REPLACEMENT_STRIDE))
 }
 

@@ -3,15 +3,9 @@
 use netsplit_nemesis::{Fault, Step};
 
 use super::Plan;
-use crate::deployment::Deployment;
 
 /// The default time between the stop signal and `SIGKILL`, as for containers.
-const DEFAULT_GRACE_MS: u64 = 10_000;
-
-/// Returns the grace period of a node's service.
-pub fn grace_ms(deployment: Deployment<'_>, node: &str) -> u64 {
-    deployment.service(node).and_then(|service| service.stop_grace_ms).unwrap_or(DEFAULT_GRACE_MS)
-}
+pub const DEFAULT_GRACE_MS: u64 = 10_000;
 
 impl Plan {
     /// Returns the time by which every fault has ended. Only a grace period can outlast the main phase.
@@ -23,8 +17,12 @@ impl Plan {
 
     fn grace_end_ms(&self, step: &Step) -> Option<u64> {
         let Fault::Stop { grace_ms: own_grace_ms, .. } = step.fault else { return None };
-        let service_grace_ms =
-            step.fault.resolve_targets(None).iter().map(|node| grace_ms(self.deployment(), node)).max();
+        let service_grace_ms = step
+            .fault
+            .resolve_targets(None)
+            .iter()
+            .map(|node| self.deployment.stop_grace_ms(node).unwrap_or(DEFAULT_GRACE_MS))
+            .max();
         Some(
             step.latest_start_ms(self.length_ms)
                 .saturating_add(own_grace_ms.or(service_grace_ms).unwrap_or(DEFAULT_GRACE_MS)),

@@ -7,6 +7,12 @@ use netsplit_workloads::Op;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+/// The name of the operations that `[setup]` defines.
+pub const SETUP: &str = "setup";
+
+/// The name of the operations that `[client_setup]` defines.
+pub const CLIENT_SETUP: &str = "client_setup";
+
 /// The maximum number of characters of a request or a response that are kept in an error message or a history.
 pub const MAX_EXCERPT_CHARS: usize = 200;
 

@@ -15,7 +15,6 @@ use netsplit_checker::formats::{self, Format};
 use netsplit_checker::{Event, Evidence, History, Operation};
 use netsplit_workloads::Op;
 
-use super::PROJECTS;
 use crate::capsule::{Bug, Capsule, RequiredOperation};
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
@@ -170,10 +169,7 @@ impl Bug {
 
     /// Returns what the rule or the assertion that the bug breaks could see in `trial`.
     pub(super) fn rule_status(&self, trial: &Trial) -> RuleStatus {
-        match (&self.signature, PROJECTS.for_programs(trial.case.deployment())) {
-            (Some(signature), Some(projects)) => projects.rule_status(trial, signature),
-            _ => RuleStatus::default(),
-        }
+        self.signature.as_ref().map_or_default(|signature| trial.case.deployment.rule_status(trial, signature))
     }
 
     /// Returns the reason if the check that reported the bug could not have done so in `trial`.

@@ -35,7 +35,7 @@ pub(super) fn find_defect(baseline: &Trial, bug: &Bug) -> Result<Option<String>,
         model: case.model,
         workload: case.plan.workload.clone(),
         nemesis: "none".into(),
-        nodes: case.deployment().count_scalable_nodes(&case.nodes).max(1),
+        nodes: case.deployment.count_scalable_nodes(&case.nodes).max(1),
         time_limit: if lacks_data { Config::default().time_limit } else { SHORT_RUN },
         redis: case.redis,
         ..Config::default().with_default_load(0, &case.registry)

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{PROJECTS, RegressionStatus};
+use super::RegressionStatus;
 use crate::capsule::{Capsule, CapsuleError};
 use crate::plan::case::Case;
 use crate::registry::Registry;
@@ -45,7 +45,6 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
         })
     })?;
 
-    let Some(projects) = PROJECTS.for_programs(capsule.plan.deployment()) else { return Ok((capsule, stored_case)) };
-    let case = projects.update_test(file, &capsule, registry)?;
+    let case = stored_case.deployment.update_test(file, &capsule, registry)?;
     Ok((capsule, case.unwrap_or(stored_case)))
 }

@@ -26,7 +26,6 @@ use serde::{Deserialize, Serialize};
 use super::commits;
 pub use crate::capsule::{Bug, RequiredOperation};
 use crate::capsule::{Capsule, read_system_and_workload};
-use crate::deployment::Slot;
 use crate::judge::signature::Signature;
 use crate::output_dir::parent_dir;
 use crate::pipeline::Trial;
@@ -40,18 +39,19 @@ pub use load::{LoadError, load};
 pub use replay::{ReplayResult, VariationSearch, replay_with_variations, search_variations};
 pub use variations::plan_variation;
 
-/// Applies regression tests to the configs of real programs.
-pub trait Projects: Sync {
+/// The part of a deployment that connects a regression test to the project as it is now.
+pub trait Project {
     /// Applies the faults and operations of `capsule`, which is stored in `file`, to the current config of its project.
-    /// Returns `None` if the capsule has no config file.
-    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Option<Case>, LoadError>;
+    /// Returns `None` if there is no config file.
+    fn update_test(&self, _file: &Path, _capsule: &Capsule, _registry: &Registry) -> Result<Option<Case>, LoadError> {
+        Ok(None)
+    }
 
     /// Returns what the rule behind `signature` could see in `trial`.
-    fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus;
+    fn rule_status(&self, _trial: &Trial, _signature: &Signature) -> RuleStatus {
+        RuleStatus::default()
+    }
 }
-
-/// The implementation of [`Projects`].
-pub static PROJECTS: Slot<dyn Projects> = Slot::empty();
 
 /// The default directory for a project's regression tests.
 pub const DEFAULT_DIR: &str = "netsplit-regressions";

@@ -77,7 +77,7 @@ pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
         // Neither a slower action nor a longer timeout fixes a bug, so the faults come much later or last much longer.
         // Background work that starts a few seconds later is no fix either.
         let extra_ms = match variation_number {
-            1 | 2 => plan.max_action_ms(),
+            1 | 2 => crate::plan::to_millis(plan.deployment.waits(&plan).action),
             _ => (variation_number / 3).min(MAX_VARIATIONS) * FAULT_DELAY_STEP_MS,
         };
         for step in &mut plan.schedule {
@@ -94,7 +94,7 @@ pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
     extend_gaps(&mut plan, &mut rng);
     if rng.random_bool(0.5) {
         let (tick_ms, tolerates_slow_links) = (plan.tick_ms, tolerates_late_messages(case));
-        for link in plan.latencies.iter_mut().filter(|link| link.ms > 0 || !case.has_local_network()) {
+        for link in plan.latencies.iter_mut().filter(|link| link.ms > 0 || !case.deployment.has_local_network()) {
             let is_slow = tolerates_slow_links && rng.random_bool(0.2);
             link.ms = tick_ms
                 * if is_slow {
@@ -131,7 +131,7 @@ fn tolerates_late_messages(case: &Case) -> bool {
 /// Only the nodes that serve clients exchange roles, because the other nodes run other programs.
 pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<String, String> {
     let mut rng = labeled_rng(variation_number, "names of a kept plan's nodes");
-    let servers = plan.deployment().client_facing_nodes(&plan.nodes);
+    let servers = plan.deployment.client_facing_nodes(&plan.nodes);
     let mut shuffled_servers = servers.clone();
     let mentions_node = |text: &str| plan.nodes.iter().any(|node| text.contains(node.as_str()));
     let op_mentions_node =

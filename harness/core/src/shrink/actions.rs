@@ -5,10 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_checker::Kind;
 
 use super::passes::{OpPosition, all_op_positions};
-use crate::config::application::actions::CLIENT_SETUP;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
-use crate::recording::action_record::{ActionRecord, PlannedAction};
+use crate::recording::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction};
 
 /// Returns the positions of the script operations that were invoked, keyed by the history index of the invocation.
 ///

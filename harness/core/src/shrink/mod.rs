@@ -34,7 +34,6 @@ use std::time::Duration;
 use netsplit_workloads::Workload;
 
 use crate::capsule::transcript::{Difference, render_transcript};
-use crate::deployment::Slot;
 use crate::judge::signature::Signature;
 use crate::optional_step;
 use crate::pipeline::Trial;
@@ -45,11 +44,13 @@ use crate::simulate::dependencies::NONDETERMINISM_HINT;
 use crate::text::format_count;
 pub(crate) use oracle::Oracle;
 
-/// A function that applies shrinking passes until the plan stops getting smaller.
-type Passes = dyn Fn(&mut Search<'_>) -> Result<(), SimulationError> + Sync;
-
-/// The passes for real programs, which need fewer runs.
-pub static PASSES: Slot<Passes> = Slot::empty();
+/// The part of a deployment that chooses the passes of a search.
+pub trait Shrinker {
+    /// Applies passes until the plan stops getting smaller.
+    fn run_passes(&self, search: &mut Search<'_>) -> Result<(), SimulationError> {
+        passes::run_until_minimal(search)
+    }
+}
 
 /// The number of operations that a reader can follow at a glance.
 pub const READABLE_OPERATIONS: usize = 5;
@@ -218,9 +219,8 @@ pub fn shrink_if(
 }
 
 fn run_search(mut search: Search<'_>, signature: &Signature) -> Result<ShrinkResult, ShrinkError> {
-    // Rust nodes are cheap to run even if their Redis is real.
-    let run_passes = PASSES.select(search.trial.case.settings().has_expensive_runs, &passes::run_until_minimal);
-    run_passes(&mut search)?;
+    let deployment = search.plan().deployment.clone();
+    deployment.run_passes(&mut search)?;
 
     search.trial.results.experiments = experiments::confirm_faults(&mut search)?;
     for _ in 0..2 {

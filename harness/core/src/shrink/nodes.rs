@@ -129,10 +129,7 @@ fn without_node(plan: &Plan, node: &str) -> Plan {
 
 /// Returns a node that can take over from `node`. In an application, only another replica of the same service can.
 fn find_replacement<'p>(plan: &'p Plan, node: &str) -> Option<&'p String> {
-    let has_services = plan.settings().has_services;
-    let service_of =
-        |node: &str| plan.deployment().get(|cluster| cluster.service_name_of(node)).filter(|_| has_services);
-    plan.nodes.iter().find(|other| *other != node && service_of(other) == service_of(node))
+    plan.nodes.iter().find(|other| *other != node && plan.deployment.are_interchangeable(node, other))
 }
 
 /// Returns the plan without `node`, with its requests sent to another node.

@@ -111,7 +111,7 @@ fn with_delay(plan: &Plan, index: usize, delay_ms: u64) -> Plan {
 
 /// Resets as many links as possible to the default latency.
 fn reset_latencies(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let is_default = |plan: &Plan, ms| ms == DEFAULT_LATENCY_MS || ms == 0 && plan.has_local_network();
+    let is_default = |plan: &Plan, ms| ms == DEFAULT_LATENCY_MS || ms == 0 && plan.deployment.has_local_network();
     super::ddmin::ddmin(
         search,
         |plan| (0..plan.latencies.len()).filter(|index| !is_default(plan, plan.latencies[*index].ms)).collect(),

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use netsplit_runtime::platform::{Error, Platform};
 
-use crate::config::ProgramsNotAllowedError;
 use crate::recording::{EarlyEnd, EarlyTermination};
 
 /// An error that prevented a case from running to completion, and that is unrelated to the correctness of the system.
@@ -23,6 +22,11 @@ pub struct UnfinishedRun {
     /// The log of the nodes. Empty if no node had started.
     pub log: String,
 }
+
+/// The error returned when a capsule would run programs that the user has not allowed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the capsule would run programs on this machine: {0}; if you trust the capsule, add --run-programs")]
+pub struct ProgramsNotAllowedError(pub String);
 
 /// The reason that the programs of a case could not be started or could not continue.
 #[derive(Debug, thiserror::Error)]

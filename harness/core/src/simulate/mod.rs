@@ -42,43 +42,45 @@ use netsplit_runtime::causes::MessageId;
 use netsplit_runtime::node::NodeError;
 use turmoil::Sim;
 
-use crate::deployment::Slot;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
 pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log};
-pub use error::{ProgramError, SimulationError, UnfinishedRun};
+pub use error::{ProgramError, ProgramsNotAllowedError, SimulationError, UnfinishedRun};
 use hosts::Hosts;
 use main_loop::Driver;
 pub use state::RunState;
 use watchdog::Watch;
 
-/// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another
-/// thread sets the flag.
-type Simulator = dyn Fn(&Case, &AtomicBool) -> Result<Recording, UnfinishedRun> + Sync;
+/// The part of a deployment that executes a case.
+pub trait Simulator {
+    /// Executes `case` on a new thread, so that no thread-local state leaks between runs. The run ends early if another
+    /// thread sets `cancel_flag`. It may record more than `mode` asks for.
+    fn simulate(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+        Ok(record(case, mode, cancel_flag))
+    }
 
-/// The simulator for real programs, which always records everything.
-pub static SIMULATOR: Slot<Simulator> = Slot::empty();
-
-fn execute(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
-    if case.has_real_programs() { SIMULATOR.get()(case, cancel_flag) } else { Ok(record(case, mode, cancel_flag)) }
+    /// Explains why two runs with one seed may differ on this machine. Returns `None` if they must not.
+    fn random_address_warning(&self) -> Option<&'static str> {
+        None
+    }
 }
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
-    execute(case, Mode::Full, &AtomicBool::new(false)).map_err(|run| run.reason)
+    case.deployment.simulate(case, Mode::Full, &AtomicBool::new(false)).map_err(|run| run.reason)
 }
 
 /// Like [`run`], but may record only an *outline*: the history, the log of messages, and the hashes of their contents.
 ///
 /// That is enough for the verdict and the capsule. Only the report of a failure needs the rest, and a replay provides it.
 pub(crate) fn run_outline(case: &Case) -> Result<Recording, UnfinishedRun> {
-    execute(case, Mode::Outline, &AtomicBool::new(false))
+    case.deployment.simulate(case, Mode::Outline, &AtomicBool::new(false))
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
 #[doc(hidden)]
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
-    let recording = execute(case, Mode::Full, cancel_flag).map_err(|run| run.reason)?;
+    let recording = case.deployment.simulate(case, Mode::Full, cancel_flag).map_err(|run| run.reason)?;
     Ok(if cancel_flag.load(Ordering::Relaxed) { None } else { Some(recording) })
 }
 
@@ -102,7 +104,7 @@ fn run_thread() -> std::thread::Builder {
 
 /// What a simulation records or changes.
 #[derive(Clone, Copy)]
-enum Mode {
+pub enum Mode {
     /// Records everything.
     Full,
     /// Omits what only the report of a failure needs.

@@ -38,8 +38,7 @@ pub(super) fn invocation<'e>(
 
 impl SharedHistory {
     pub(super) fn for_plan(plan: &Plan) -> SharedHistory {
-        let allows_loss = plan.recovery_settings().is_some_and(|settings| settings.max_data_loss.is_some());
-        SharedHistory { lists_fault_hosts: allows_loss, ..SharedHistory::default() }
+        SharedHistory { lists_fault_hosts: plan.deployment.needs_fault_hosts(plan), ..SharedHistory::default() }
     }
 
     /// Records a client's invocation or completion at the current time, and returns its index.

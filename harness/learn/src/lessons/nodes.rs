@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_report::replicas::{FOREVER, Replica};
+use netsplit_core::report::replicas::{FOREVER, Replica};
 use netsplit_runtime::node::REDIS_HOST;
 
 use super::lesson::Lesson;

@@ -1,5 +1,10 @@
 //! Builds the gallery, which has one shrunk run for each combination of system and anomaly.
 
+use netsplit_campaign::counterexamples;
+use netsplit_campaign::specification::cell::Cell;
+pub use netsplit_compare::experiment::example::dir_name;
+use netsplit_core::report::table::{Row, Table};
+
 use super::aggregate::Aggregate;
 use super::tour::{STOPS, Stop};
 use super::{Scope, SweepError};
@@ -8,10 +13,6 @@ use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
 use crate::report::Frequency;
 use crate::shrink::{ShrinkResult, Size};
-use netsplit_campaign::counterexamples;
-use netsplit_campaign::specification::cell::Cell;
-pub use netsplit_compare::experiment::example::dir_name;
-use netsplit_report::table::{Row, Table};
 
 /// The gallery's directory, relative to the comparison page.
 pub const GALLERY_DIR: &str = "gallery";
@@ -213,8 +214,9 @@ pub fn render_markdown(gallery_table: &Table, registry: &Registry) -> String {
 mod tests {
     use std::time::Duration;
 
-    use super::*;
     use netsplit_campaign::specification::cell;
+
+    use super::*;
 
     #[test]
     fn comparing_one_system_includes_only_its_own_buggy_variants() {

@@ -2,6 +2,11 @@
 
 use std::time::Duration;
 
+use netsplit_compare::metrics::freshness;
+pub use netsplit_compare::statistics::{fraction, to_ms};
+use netsplit_compare::wording::cell::TableCell;
+use netsplit_core::report::table::Table;
+use netsplit_core::report::table::sortable::Column;
 use netsplit_runtime::system::Level;
 
 use super::design_table::{Designs, FOOTNOTE};
@@ -12,11 +17,6 @@ use super::row::MatrixRow;
 use super::stored::to_table;
 use crate::matrix::service_stats::SuccessRate;
 use crate::report::escaped_for_markdown;
-use netsplit_compare::metrics::freshness;
-pub use netsplit_compare::statistics::{fraction, to_ms};
-use netsplit_compare::wording::cell::TableCell;
-use netsplit_report::table::Table;
-use netsplit_report::table::sortable::Column;
 
 /// The columns of the detailed table, except for the counterexample.
 pub(crate) const DETAILED_COLUMNS: &[Column<MatrixRow>] = &[

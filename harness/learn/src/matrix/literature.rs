@@ -1,7 +1,8 @@
 //! Checks the comparison against published results about these systems, and explains any difference.
 
+use netsplit_core::report::table::{Row, Table};
+
 use crate::registry;
-use netsplit_report::table::{Row, Table};
 
 /// A published claim about a system that can be checked against the rows of the comparison.
 pub struct Expectation {

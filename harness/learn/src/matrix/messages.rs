@@ -3,15 +3,15 @@
 //! When every node talks to every other node, each added node increases the traffic without increasing the work done.
 
 use maud::{Html, html};
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
+use netsplit_core::report::table::Table;
+use netsplit_workloads::retarget::RETARGET;
 
 use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
 use super::measure::Measurement;
 use super::{Scope, workloads};
-use netsplit_campaign::SweepError;
-use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
-use netsplit_report::table::Table;
-use netsplit_workloads::retarget::RETARGET;
 
 /// The file name of the table, in the comparison's directory.
 pub const CSV_FILE: &str = "messages.csv";

@@ -38,8 +38,13 @@ mod tests;
 
 use std::time::Duration;
 
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
 use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
 use netsplit_compare::plans::Run;
+use netsplit_programs::ProgramRegistry;
+use netsplit_programs::config_types::ProgramCluster;
 use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::retarget::RETARGET;
 
@@ -47,10 +52,6 @@ use crate::registry::Registry;
 use crate::simulate;
 use aggregate::Aggregate;
 use measure::{Measurement, ServiceStats};
-use netsplit_campaign::SweepError;
-use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
-use netsplit_core::config::ProgramCluster;
 
 /// The names of the register workloads.
 pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];

@@ -4,6 +4,8 @@
 use std::sync::LazyLock;
 
 use maud::{Html, html};
+use netsplit_compare::side_by_side::Summary;
+use netsplit_core::report::table::{Table, sortable};
 
 use super::chart::render_charts;
 use super::describe::{DETAILED_COLUMNS, report_path};
@@ -13,8 +15,6 @@ use super::messages;
 use super::row::MatrixRow;
 use super::stored::to_table;
 use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
-use netsplit_compare::side_by_side::Summary;
-use netsplit_report::table::{Table, sortable};
 
 static STYLE: LazyLock<String> = LazyLock::new(|| [Summary::STYLE, include_str!("page.css")].concat());
 /// The script that dims the chart dots of filtered rows and highlights the dots of the row under the pointer.

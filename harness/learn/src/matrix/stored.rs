@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use netsplit_compare::statistics::{Ratio, fraction, to_ms, to_u64};
+use netsplit_compare::wording::cell::format_number;
+use netsplit_core::report::table::{Row, Table, format_or_empty};
 use netsplit_runtime::system::Level;
 
 use super::model_results::ModelResults;
 use super::row::{MatrixRow, Sighting};
 use crate::matrix::service_stats::{ServiceFigures, SuccessRate};
-use netsplit_compare::statistics::{Ratio, fraction, to_ms, to_u64};
-use netsplit_compare::wording::cell::format_number;
-use netsplit_report::table::{Row, Table, format_or_empty};
 
 const LEVELS: [Level; 7] = [
     Level::Linearizable,
@@ -132,8 +132,9 @@ fn parse_duration(row: &Row<'_>, column: &str) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_core::report::table::Table;
+
     use super::{parse_rows, to_table};
-    use netsplit_report::table::Table;
 
     #[test]
     fn committed_table_round_trips() {

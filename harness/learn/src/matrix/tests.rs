@@ -2,6 +2,11 @@
 
 use std::time::Duration;
 
+use netsplit_compare::experiment::Experiment;
+use netsplit_compare::inputs::Situation;
+use netsplit_compare::plans::{Run, Scenario};
+use netsplit_compare::side_by_side::results_table;
+use netsplit_core::report::table::Table;
 use netsplit_runtime::system::Level;
 
 use super::aggregate::Aggregate;
@@ -10,11 +15,6 @@ use super::measure::Ratio;
 use super::model_results::{ModelResults, ModelStatus};
 use super::row::MatrixRow;
 use super::*;
-use netsplit_compare::experiment::Experiment;
-use netsplit_compare::inputs::Situation;
-use netsplit_compare::plans::{Run, Scenario};
-use netsplit_compare::side_by_side::results_table;
-use netsplit_report::table::Table;
 
 fn measure_system(system: &str, nemesis: &str, seeds: u64) -> Aggregate {
     let registry = Registry::builtin();

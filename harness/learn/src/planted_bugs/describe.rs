@@ -5,11 +5,12 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_campaign::statistics::wilson_interval;
+use netsplit_core::report::table::{Row, Table, format_or_empty};
+
 use super::bugs::{BUGS, Bug};
 use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, MedianExampleSize};
 use crate::report::{escaped_for_markdown, format_count};
-use netsplit_campaign::statistics::wilson_interval;
-use netsplit_report::table::{Row, Table, format_or_empty};
 
 const COLUMNS: [&str; 20] = [
     "bug",

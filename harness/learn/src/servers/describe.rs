@@ -5,8 +5,8 @@
 
 use maud::{Html, html};
 use netsplit_checker::escape;
-use netsplit_core::config::built_in::{BuiltInServer, Citation};
-use netsplit_report::table::{Row, Table, format_or_empty};
+use netsplit_core::report::table::{Row, Table, format_or_empty};
+use netsplit_programs::servers::{BuiltInServer, Citation};
 
 use super::{SeedResults, ServerResult};
 use crate::costs;

@@ -16,9 +16,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use netsplit_campaign::SweepError;
-use netsplit_core::config::built_in::BuiltInServer;
-use netsplit_core::config::find_installed_program;
-use netsplit_core::config::plugin::built_in_servers;
+use netsplit_programs::config_types::find_installed_program;
+use netsplit_programs::servers::BuiltInServer;
 
 use crate::judge::{Overall, Signature};
 use crate::pipeline::Trial;
@@ -79,7 +78,7 @@ pub struct Budget<'a> {
 
 /// Returns the built-in servers that have a published finding.
 pub fn servers_with_findings() -> impl Iterator<Item = &'static BuiltInServer> {
-    built_in_servers().iter().filter(|server| server.published.is_some())
+    netsplit_programs::servers::BUILT_IN_CLUSTERS.iter().filter(|server| server.published.is_some())
 }
 
 /// Tries to reproduce a server's published finding.

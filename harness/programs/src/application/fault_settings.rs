@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::view::{ClusterView, ValidationError, new_error};
+use crate::config_types::{ProgramCluster, ValidationError, new_error};
 
 /// The upper limit for `recovery.within` and `recovery.max_data_loss`.
 const MAX_BOUND: Duration = Duration::from_hours(1);
@@ -11,7 +11,7 @@ const WAIT_RANGE: (Duration, Duration) = (Duration::from_secs(1), Duration::from
 /// The maximum number of names in a list of services, and of observed links.
 const MAX_ENTRIES: usize = 1024;
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the first error in `never_crash`, `never_fault`, `fault_targets` or `[recovery]`.
     pub(crate) fn find_fault_setting_error(&self) -> Option<ValidationError> {
         self.find_target_error().or_else(|| self.find_recovery_error())

@@ -3,8 +3,7 @@
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::program_faults::ORIGINAL_VERSION;
 
-use crate::config_types::ProgramCluster;
-use crate::view::{ValidationError, new_error};
+use crate::config_types::{ProgramCluster, ValidationError, new_error};
 
 /// The maximum length of the name of a fault command or a version, in bytes.
 const MAX_NAME_BYTES: usize = 64;

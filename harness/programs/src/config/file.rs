@@ -15,7 +15,6 @@ use crate::suggestions::{
     resolve_fault_alias, unknown_name_message,
 };
 use crate::untrusted::{self, line_at, sanitize};
-use crate::view::ClusterView;
 use crate::workloads::validation::apply_default_login;
 
 /// The maximum size of a config file, in bytes.
@@ -95,7 +94,7 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
 }
 
 /// Returns every secret and every value from the environment that the project of a config file has.
-pub(crate) fn read_external_values(path: &Path) -> Option<BTreeSet<(String, String)>> {
+pub fn read_external_values(path: &Path) -> Option<BTreeSet<(String, String)>> {
     let project = load_compose_project(path)?;
     let dir = path.parent().unwrap_or(Path::new(""));
     let services = project.services.values();
@@ -162,16 +161,14 @@ fn parse_with(
     check_consistency_models(&cluster).map_err(|(name, reason)| {
         (find_line_with_string(text, name).unwrap_or(1), sanitize(&reason, MAX_REASON_CHARS))
     })?;
-    if let Some(validation_error) =
-        ClusterView(&cluster).find_error().or_else(|| ClusterView(&cluster).find_unfilled_placeholder())
-    {
+    if let Some(validation_error) = cluster.find_error().or_else(|| cluster.find_unfilled_placeholder()) {
         let path: Vec<String> = validation_error.search_text.split('.').map(str::to_owned).collect();
         let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
         return Err(locate((offset.unwrap_or_default(), validation_error.reason)));
     }
     checks::apply_defaults(&mut cluster, &document);
     actions::apply_defaults(&mut cluster, &document);
-    ClusterView(&cluster)
+    cluster
         .validate_requests()
         .map_err(|error| locate((find_key_offset(&document, &error.path).unwrap_or_default(), error.reason)))?;
     Ok(cluster)

@@ -2,12 +2,11 @@
 
 use std::path::Path;
 
-use crate::config_types::{ProgramDigests, file_digest, find_installed_program, list_recursively};
-use crate::view::ClusterView;
+use crate::config_types::{ProgramCluster, ProgramDigests, file_digest, find_installed_program, list_recursively};
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the digests of the config's programs and files on this machine. Missing files are omitted.
-    pub(crate) fn program_digests(&self) -> ProgramDigests {
+    pub fn program_digests(&self) -> ProgramDigests {
         let config_dir = self.config_dir().display().to_string();
         let command_file_digests = self.all_commands().flat_map(|command| {
             command.iter().enumerate().filter_map(|(index, word)| {

@@ -4,8 +4,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::config_types::{MAX_NODES, NodeContext, Template};
-use crate::view::{ClusterView, ValidationError, new_error};
+use crate::config_types::{MAX_NODES, NodeContext, ProgramCluster, Template, ValidationError, new_error};
 
 const MAX_RATE: u64 = 100_000;
 const MAX_TIMEOUTS: u64 = 100;
@@ -25,7 +24,7 @@ const MAX_EXPANDED_BYTES: u64 = 8 << 20;
 /// The size that is assumed for the value of a placeholder such as `{address}` or `{name}`.
 const PLACEHOLDER_BYTES: u64 = 32;
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns an error for the first number or size that is out of range.
     pub(super) fn check_limits(&self) -> Result<(), ValidationError> {
         self.check_counts()?;

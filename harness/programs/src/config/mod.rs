@@ -18,16 +18,20 @@
 //! | `programs` | Builds each node's command, environment and files. |
 //! | `version_manager` | Finds the programs behind the shims of pyenv and similar tools. |
 //! | `identity` | Hashes the programs so that a replay can detect changes. |
+//! | `external` | Restores the secrets that a stored config lacks. |
+//! | `migration` | Converts the configs of earlier formats. |
 //! | `trust` | Decides which programs are allowed to run on this machine. |
 //! | `real_time` | Defines the restrictions of running without the engine. |
 //! | `system` | Describes the config as a system under test, including its guarantees. |
 //!
 //! A plan contains the entire config, so a capsule can be replayed without the config file. The types that a plan
-//! stores are defined in [`netsplit_core::config`].
+//! stores are defined in [`crate::config_types`].
 
+mod external;
 mod file;
 mod identity;
 mod limits;
+pub(crate) mod migration;
 mod programs;
 mod real_time;
 mod system;
@@ -37,7 +41,7 @@ mod trust;
 mod validation;
 mod version_manager;
 
-pub use netsplit_core::config::NO_REPLAY_REASON;
+pub use crate::config_types::NO_REPLAY_REASON;
 
-pub use file::{ConfigFileError, read, read_with_warnings};
-pub(crate) use file::{load_compose_project, parse, read_external_values};
+pub use file::{ConfigFileError, read, read_external_values, read_with_warnings};
+pub(crate) use file::{load_compose_project, parse};

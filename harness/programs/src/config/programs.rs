@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use netsplit_core::config::words::Words;
 use netsplit_nemesis::CLIENTS;
 use netsplit_workloads::Workload;
 
+use crate::config_types::words::Words;
 use crate::config_types::{
-    CLIENTS_ADDRESS, NodeContext, NodeOverride, NodeProgram, Template, listening_address, split_node_name,
+    CLIENTS_ADDRESS, NodeContext, NodeOverride, NodeProgram, ProgramCluster, RunContext, Template, listening_address,
+    split_node_name,
 };
-use crate::view::{ClusterView, RunContext};
 use crate::workloads::implements_workload;
 
 /// The value of the `{folder}` placeholder. A program starts in its node's directory.
@@ -34,7 +34,7 @@ fn starts_erlang_vm(program: &str) -> bool {
     is_standard_command || release_dir.is_some_and(|dir| dir.join("releases/start_erl.data").is_file())
 }
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     pub(crate) fn programs_for_run(&self, run: RunContext<'_>) -> BTreeMap<String, NodeProgram> {
         run.nodes.iter().map(|node| (node.clone(), self.build_program(run, node))).collect()
     }

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_nemesis::family::Family;
 
-use crate::config_types::NodeProgram;
-use crate::view::ClusterView;
+use crate::config_types::{NodeProgram, ProgramCluster};
 
 /// Returns whether a fault family needs the engine, which controls clocks, disks, processes and host names.
 fn needs_engine(family: Family) -> bool {
@@ -28,7 +27,7 @@ fn needs_engine(family: Family) -> bool {
     )
 }
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns whether faults of this family can be injected. Real-time mode does not support the faults that need the
     /// engine.
     pub(crate) fn supports_fault_family(&self, family: &str) -> bool {
@@ -56,18 +55,15 @@ impl ClusterView<'_> {
 mod tests {
     use super::*;
     use crate::config::file::parse;
-    use crate::view::RunContext;
+    use crate::config_types::RunContext;
 
     #[test]
     fn finds_ports_in_the_config_but_ignores_addresses() {
         let cluster = parse("command = \"serve --raft {address}:7000 --id 3\"\nport = 8080\n[registers]\nread = { get = \"/\" }\nwrite = { put = \"/\" }")
             .expect("the config is valid");
         let nodes = cluster.node_names(2);
-        let programs = ClusterView(&cluster).programs_for_run(RunContext {
-            nodes: &nodes,
-            seed: 0,
-            config_dir: &cluster.config_dir(),
-        });
-        assert_eq!(ClusterView(&cluster).candidate_ports(&programs), BTreeSet::from([7000, 8080]));
+        let programs =
+            cluster.programs_for_run(RunContext { nodes: &nodes, seed: 0, config_dir: &cluster.config_dir() });
+        assert_eq!(cluster.candidate_ports(&programs), BTreeSet::from([7000, 8080]));
     }
 }

@@ -9,10 +9,9 @@ use netsplit_runtime::system::description::SystemDescription;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 
 use crate::application::faults::implied_families;
-use crate::config_types::Template;
+use crate::config_types::{ProgramCluster, Template};
 use crate::maelstrom::Maelstrom;
 use crate::maelstrom::options::TOLERATED_FAMILIES;
-use crate::view::ClusterView;
 
 /// A cache of the `System` for each cluster that this process has seen, keyed by name and guarantees.
 ///
@@ -20,7 +19,7 @@ use crate::view::ClusterView;
 /// ensures that each `System` is created only once.
 static SYSTEM_CACHE: Mutex<BTreeMap<(String, String), &'static System>> = Mutex::new(BTreeMap::new());
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the cluster's name for reports. The default is the file stem of the first `{here}/` file in the command,
     /// or the file stem of the program if the command has no such file. Without a command, the default is the name of
     /// the service that receives client requests.
@@ -36,7 +35,7 @@ impl ClusterView<'_> {
     }
 
     /// Returns the `System` that describes this cluster. The result is cached.
-    pub(crate) fn system(&self) -> &'static System {
+    pub fn system(&self) -> &'static System {
         let maelstrom_level = self.maelstrom.as_ref().map(Maelstrom::consistency_level);
         let workload_names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
         let cache_key = format!(

@@ -3,17 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use netsplit_runtime::system::Level;
-
-use netsplit_core::config::ProgramCluster;
-
-use super::*;
-use crate::config_types::NodeProgram;
-use crate::view::{ClusterView, RunContext};
 use netsplit_core::model::Model;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
+use netsplit_runtime::system::Level;
+
+use super::*;
+use crate::config_types::{NodeProgram, ProgramCluster, RunContext};
 
 const STORE_CONFIG: &str = r#"
 command = "./store --id {name} --listen {address}:{port} --peers {peers}"
@@ -33,7 +30,7 @@ fn all_node_names(cluster: &ProgramCluster) -> Vec<String> {
 }
 
 fn node_programs(cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-    ClusterView(cluster).programs_for_run(RunContext { nodes, seed, config_dir: &cluster.config_dir() })
+    cluster.programs_for_run(RunContext { nodes, seed, config_dir: &cluster.config_dir() })
 }
 
 #[test]

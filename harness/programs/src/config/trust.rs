@@ -23,22 +23,21 @@ use crate::maelstrom::Maelstrom;
 use crate::requests::route::Discover;
 use crate::servers::{BUILT_IN_CLUSTERS, SUPERSEDED_CLUSTERS};
 use crate::untrusted::sanitize;
-use crate::view::ClusterView;
 use crate::workloads::line_protocol::ClientProgram;
 use crate::workloads::{Counter, Lists, Registers, Set, Transactions};
 
 /// The fingerprints of the clusters that this process is allowed to run.
 static ALLOWED_FINGERPRINTS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Allows the current process to run this cluster's programs.
-    pub(crate) fn allow(&self) {
+    pub fn allow(&self) {
         ALLOWED_FINGERPRINTS.lock().unwrap_or_else(PoisonError::into_inner).insert(self.fingerprint());
     }
 
     /// Stores the approval on disk, so that this user's later processes can also run the cluster's programs. If the
     /// write fails, later processes require approval again.
-    pub(crate) fn persist_approval(&self) {
+    pub fn allow_persistently(&self) {
         let Some(approval_file) = approval_path(&self.fingerprint()).filter(|approval_file| !approval_file.exists())
         else {
             return;
@@ -46,12 +45,12 @@ impl ClusterView<'_> {
         let dir = approval_file.parent().expect("the file has a parent directory");
         // Ignore write errors. The only consequence is that the user must approve the cluster again.
         let _ = fs::create_dir_all(dir).and_then(|()| {
-            fs::write(&approval_file, ClusterView(&self.without_external_values()).display_commands().join("\n") + "\n")
+            fs::write(&approval_file, self.without_external_values().display_commands().join("\n") + "\n")
         });
     }
 
     /// Returns an error unless the user has approved this cluster's programs or the cluster is built in.
-    pub(crate) fn check_allowed(&self) -> Result<(), ProgramsNotAllowedError> {
+    pub fn check_allowed(&self) -> Result<(), ProgramsNotAllowedError> {
         let fingerprint = self.fingerprint();
         let is_allowed = || ALLOWED_FINGERPRINTS.lock().unwrap_or_else(PoisonError::into_inner).contains(&fingerprint);
         // A built-in cluster stays trusted if the user only changed how and when its programs run. Older capsules also
@@ -73,7 +72,7 @@ impl ClusterView<'_> {
             BUILT_IN_CLUSTERS
                 .iter()
                 .chain(SUPERSEDED_CLUSTERS)
-                .any(|candidate| with_user_settings(candidate.cluster()) == *self.0)
+                .any(|candidate| with_user_settings(candidate.cluster()) == *self)
         };
         if is_allowed()
             || is_built_in()
@@ -137,7 +136,7 @@ impl ClusterView<'_> {
             name: _,
             promises: _,
             tolerates: _,
-        } = self.0;
+        } = self;
         let mut hash_input =
             json!([self.config_dir(), command, prepare, client, environment, files, node, also, peer, separator, port]);
         // Hash `copy` and `share` only when they are set, so that stored approvals without these keys stay valid.
@@ -164,7 +163,7 @@ impl ClusterView<'_> {
     }
 }
 
-/// Fails to compile when a nested table of the config gains a key. See [`ClusterView::fingerprint`].
+/// Fails to compile when a nested table of the config gains a key. See [`ProgramCluster::fingerprint`].
 const fn assert_nested_keys_are_reviewed() {
     // These tables are hashed in their serialized form. A new key needs `skip_serializing_if` for its default value.
     let _ = |ClientProgram { command: _, does: _, hold: _ }: ClientProgram| ();

@@ -9,13 +9,12 @@ use netsplit_nemesis::target::LEADER;
 
 use crate::application::{actions, faults};
 use crate::builtin;
-use crate::config_types::{NodeContext, Request, Template};
+use crate::config_types::{NodeContext, ProgramCluster, Request, Template, ValidationError, new_error};
 use crate::suggestions::unknown_name_message;
-use crate::view::{ClusterView, ValidationError, new_error};
 
 type TemplateTable = BTreeMap<String, Template<NodeContext>>;
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the first validation error, or `None` if the config is valid.
     pub(crate) fn find_error(&self) -> Option<ValidationError> {
         // The services come first, because the other checks look up their nodes.

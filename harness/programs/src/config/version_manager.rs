@@ -11,16 +11,15 @@ use std::sync::{Mutex, PoisonError};
 
 use netsplit_runtime::platform::between_runs;
 
-use crate::config_types::find_installed_program;
+use crate::config_types::{ProgramCluster, find_installed_program};
 use crate::untrusted;
-use crate::view::ClusterView;
 
 /// Maps a program name and the directory that selects its version to the program's real path.
 type ResolvedPaths = BTreeMap<(String, PathBuf), Option<PathBuf>>;
 
 static RESOLVED_PATHS: Mutex<ResolvedPaths> = Mutex::new(BTreeMap::new());
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the real path of the program `name` if a version manager installed it.
     pub(crate) fn resolve_managed_program(&self, name: &str) -> Option<PathBuf> {
         let path = find_installed_program(name).filter(|_| !name.contains('/'))?;

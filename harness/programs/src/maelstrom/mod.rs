@@ -44,4 +44,4 @@ mod transactions;
 mod validation;
 pub(crate) mod workloads;
 
-pub use netsplit_core::config::maelstrom::{Maelstrom, options};
+pub use crate::config_types::maelstrom::{Maelstrom, options};

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{Either, select};
-use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::datagram::DatagramSocket;
@@ -20,6 +19,7 @@ use super::message::{Message, into_object, quote_body};
 use super::options::WorkloadKind;
 use super::session::INIT_TIMEOUT;
 use super::validation::{self, Severity};
+use crate::diagnosis::records::node_errors;
 use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
 /// The interval at which a waiting client checks whether its node has started or restarted.

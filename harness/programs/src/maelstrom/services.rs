@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::Exchange;
 use netsplit_runtime::net::message_log::now;
@@ -18,6 +17,7 @@ use super::Maelstrom;
 use super::address::PORT;
 use super::exact_json::ExactBody;
 use super::message::Message;
+use crate::diagnosis::records::node_errors;
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 
 /// The host names of the services.
@@ -262,7 +262,6 @@ fn execute_request(
 #[cfg(test)]
 mod tests {
     use netsplit_runtime::node::rng::labeled_rng;
-
     use serde_json::{Value as Json, json};
 
     use super::*;

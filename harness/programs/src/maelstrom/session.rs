@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::{DatagramSocket, Exchange};
 use netsplit_runtime::net::readiness::ReadyGuard;
@@ -25,6 +24,7 @@ use super::address::{self, INIT_CLIENT, PORT};
 use super::message::{Message, into_object, quote, quote_body};
 use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
+use crate::diagnosis::records::node_errors;
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 use crate::recording::log::with_host;
 use crate::stdio_protocol::{StdinWriter, StdioProtocol, StdioSession};

@@ -12,9 +12,8 @@ use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::FsyncPolicy;
 
 use super::maelstrom::MaelstromNodes;
-use crate::config_types::{Mounts, NodeProgram, ProgramsNotAllowedError};
+use crate::config_types::{Mounts, NodeProgram, ProgramConfig, ProgramsNotAllowedError};
 use crate::stdio_protocol::StdioProtocol;
-use crate::view::ClusterView;
 
 /// The programs of a run, ready to start.
 #[derive(Default)]
@@ -40,13 +39,13 @@ pub(crate) struct InstalledPrograms {
 impl InstalledPrograms {
     /// Returns the programs of the hosts and of the clients, or `None` if `case` has no real programs.
     pub(crate) fn for_case(case: &Case) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
-        let Some(cluster) = &case.plan.cluster else {
+        let Some(cluster) = case.program_config() else {
             let policy = case.system.redis.filter(|_| case.redis == RedisKind::Server);
             return Ok(policy.map(|policy| redis_server(case, policy)));
         };
 
         match &cluster.maelstrom {
-            None => ClusterView(cluster).installed_programs(case).map(Some),
+            None => cluster.installed_programs(case).map(Some),
             Some(options) => MaelstromNodes { cluster, options }.programs(case).map(Some),
         }
     }

@@ -22,7 +22,6 @@ use crate::node_kinds::InstalledPrograms;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording};
 use crate::untrusted::shell_quote;
-use crate::view::ClusterView;
 
 /// Maelstrom nodes, defined by a cluster config and the Maelstrom options.
 pub(super) struct MaelstromNodes<'c> {
@@ -32,7 +31,7 @@ pub(super) struct MaelstromNodes<'c> {
 
 impl MaelstromNodes<'_> {
     pub(super) fn programs(&self, case: &Case) -> Result<InstalledPrograms, ProgramsNotAllowedError> {
-        let mut installed_programs = ClusterView(self.cluster).installed_programs(case)?;
+        let mut installed_programs = self.cluster.installed_programs(case)?;
         if case.tick_ms == Maelstrom::SHORT_TICK_MS {
             // With one processor, Go can take up to 20 ms to notice each input line. With two processors, the run takes
             // twice as much host time. Go therefore gets two processors only when the request rate is high.
@@ -54,19 +53,19 @@ impl NodeKind for MaelstromNodes<'_> {
             diagnoses_config: false,
             checks_exits: false,
             may_have_independent_nodes: true,
-            ..ClusterView(self.cluster).settings()
+            ..self.cluster.settings()
         }
     }
 
     fn validation_error(&self) -> Option<String> {
-        ClusterView(self.cluster).validation_error()
+        self.cluster.validation_error()
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
         if Family::is_program_only(family) || family == Family::Connection.name() {
             return Some(format!("`{family}` faults do not apply to Maelstrom nodes; choose another nemesis or fault"));
         }
-        ClusterView(self.cluster).unsupported_reason(family)
+        self.cluster.unsupported_reason(family)
     }
 
     fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing {
@@ -78,7 +77,7 @@ impl NodeKind for MaelstromNodes<'_> {
             // Client links have the minimum latency of one tick.
             client_link_ms: Some(tick_ms),
             node_link_ms: Some(self.options.link_latency_ms()),
-            ..ClusterView(self.cluster).timing(rate, clients, has_setup)
+            ..self.cluster.timing(rate, clients, has_setup)
         }
     }
 

@@ -15,15 +15,16 @@ use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 use crate::application::actions::{self, ACTIONS, links};
 use crate::application::checks::convergence_time;
 use crate::config::NO_REPLAY_REASON;
-use crate::config_types::{Links, ProgramCluster, ProgramsNotAllowedError, RecoverySettings, TEST_COMMANDS_WORKLOAD};
+use crate::config_types::{
+    Links, ProgramCluster, ProgramsNotAllowedError, RecoverySettings, RunContext, TEST_COMMANDS_WORKLOAD,
+};
 use crate::node_kinds::InstalledPrograms;
-use crate::view::{ClusterView, RunContext};
 
 /// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
 /// exhaust the connection pool of a service that handles the workload.
 const MAX_SETUP_CLIENTS: usize = 8;
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the `[links]` table if `workload` sends all of its requests.
     fn whole_api(&self, workload: &Workload) -> Option<&Links> {
         self.application.links.as_deref().filter(|_| workload.name == LINK_API.name)
@@ -48,7 +49,7 @@ impl ClusterView<'_> {
     }
 }
 
-impl NodeKind for ClusterView<'_> {
+impl NodeKind for &ProgramCluster {
     fn settings(&self) -> NodeSettings {
         NodeSettings {
             default_nodes: self.default_node_count(),
@@ -146,6 +147,6 @@ impl NodeKind for ClusterView<'_> {
     }
 
     fn server(&self) -> Option<&dyn Server> {
-        Some(self)
+        Some(*self)
     }
 }

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::calls::{CallKind, ObservedCall};
 use netsplit_core::plan::to_millis;
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::CALLS;
@@ -12,6 +10,8 @@ use netsplit_nemesis::{CallEffect, CallPhase, Fault, Schedule, Step, Target};
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::RngExt;
 
+use crate::config_types::application::calls::{CallKind, ObservedCall};
+use crate::config_types::{ProgramCluster, ProgramConfig};
 use crate::simulate::probes::observed_calls::observe_calls;
 
 /// The ways in which a message is lost or late, starting with the way that is most likely to reveal a bug.
@@ -68,7 +68,7 @@ pub(super) fn call_schedule(
     registry: &Registry,
     nodes: &[String],
 ) -> Schedule {
-    let Some(cluster) = registry.cluster() else { return Schedule::new() };
+    let Some(cluster) = registry.program_config() else { return Schedule::new() };
     let tolerates_crashes =
         registry.systems().first().is_some_and(|system| system.claim_under(&["call-crash"]).is_some());
     let faults = call_faults(failures, &observe_calls(cluster), cluster, nodes, tolerates_crashes);

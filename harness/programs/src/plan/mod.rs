@@ -16,10 +16,9 @@ mod outages;
 mod program_faults;
 mod targeting;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::deployment::{Server, Timing};
 use netsplit_core::plan::case::Case;
-use netsplit_core::plan::default_mix::{ScenarioLoad, uses_application_faults};
+use netsplit_core::plan::default_mix::ScenarioLoad;
 use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults, Planner, number_steps};
 use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, to_millis};
 use netsplit_core::registry::Registry;
@@ -27,29 +26,26 @@ use netsplit_nemesis::application::APPLICATION;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 
+use crate::config_types::ProgramCluster;
 use crate::plan::application::SeedScenario;
 use crate::plan::default_faults::{server_nemeses, with_interleaving};
 use crate::plan::targeting::Targeting;
 
-/// Plans the runs of a config.
-pub(crate) struct ProgramPlanner;
-
-impl Planner for ProgramPlanner {
+impl Planner for ProgramCluster {
     /// Generates the faults of the nemeses and of the config, and aims them at the hosts that the config allows.
     fn generate_faults(&self, mut request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
         let FaultRequest { seed, config, system, registry, .. } = request;
-        let programs = config_of(registry);
         if registry.node_kind().server().is_none() {
             request.reject_configured_nemeses()?;
         }
 
         // One-shot jobs have finished before the first fault begins.
-        request.cluster.nodes.retain(|node| !programs.is_job_node(node));
+        request.cluster.nodes.retain(|node| !self.is_job_node(node));
         let nodes = &request.cluster.nodes;
 
-        let mut faults = generate_ordinary_faults(&request, programs);
+        let mut faults = generate_ordinary_faults(&request, self);
         if request.includes(&APPLICATION) {
-            let scenario = SeedScenario::choose(seed, programs, system, nodes);
+            let scenario = SeedScenario::choose(seed, self, system, nodes);
             faults.schedule.extend(scenario.schedule(config.time_limit, &request.cluster, registry));
         }
         program_faults::add_configured(
@@ -62,49 +58,53 @@ impl Planner for ProgramPlanner {
         )
         .map_err(BadConfig::Inconsistent)?;
 
-        let targeting = Targeting::new(programs, nodes);
+        let targeting = Targeting::new(self, nodes);
         faults.schedule = number_steps(targeting.restrict(faults.schedule, &mut labeled_rng(seed, "targets")));
         faults.dead_nodes.retain(|node| targeting.may_stop(node));
         faults.fsync_latencies_ms.retain(|node, _| targeting.may_target(node));
         Ok(faults)
     }
 
-    fn default_nemeses(
-        &self,
-        registry: &Registry,
-        system: &System,
-        seed: u64,
-        visit_index: u64,
-        mix: String,
-    ) -> String {
-        if uses_application_faults(registry) {
+    fn uses_application_faults(&self) -> bool {
+        self.application.topology.is_some()
+    }
+
+    fn enumerates_scenarios(&self, nemesis: &str) -> bool {
+        nemesis == APPLICATION.name || crate::config_types::drills::find(nemesis).is_some()
+    }
+
+    fn varies_duration(&self) -> bool {
+        self.application.recovery.is_some()
+    }
+
+    fn default_nemeses(&self, system: &System, seed: u64, visit_index: u64, mix: String) -> String {
+        if self.uses_application_faults() {
             return APPLICATION.name.to_owned();
         }
 
-        let is_server = config_of(registry).maelstrom.is_none();
+        let is_server = self.maelstrom.is_none();
         with_interleaving(system, seed, if is_server { server_nemeses(system, visit_index) } else { mix })
     }
 
     fn default_load(&self, registry: &Registry, system: &System, seed: u64, nemeses: &str) -> ScenarioLoad {
-        let programs = config_of(registry);
         let load_of = |seed| {
             let config = Config::default().with_default_load(seed, registry);
             (config.clients, config.rate)
         };
         if nemeses != APPLICATION.name {
             let (clients, rate) = load_of(seed);
-            return ScenarioLoad { duration: Config::default().time_limit + programs.lead_in(), clients, rate };
+            return ScenarioLoad { duration: Config::default().time_limit + self.lead_in(), clients, rate };
         }
 
-        let scenario = SeedScenario::choose(seed, programs, system, &programs.all_nodes());
+        let scenario = SeedScenario::choose(seed, self, system, &self.all_nodes());
         // Seed 0 has the load that the config describes.
         let (clients, rate) = scenario.preferred_load(load_of(seed), load_of(0));
-        ScenarioLoad { duration: scenario.preferred_length(programs.lead_in()), clients, rate }
+        ScenarioLoad { duration: scenario.preferred_length(self.lead_in()), clients, rate }
     }
 
     fn fix_latencies(&self, request: &FaultRequest<'_>, timing: &Timing, latencies: &mut [Latency]) {
         let mut node_link_ms = timing.node_link_ms;
-        if config_of(request.registry).application.local_network && request.config.latency.is_default() {
+        if self.application.local_network && request.config.latency.is_default() {
             node_link_ms.get_or_insert(0);
         }
 
@@ -117,17 +117,13 @@ impl Planner for ProgramPlanner {
 
     /// Returns the number of seeds that cover every scenario, if the faults of `case` are a scenario of an application.
     fn count_scenarios(&self, case: &Case) -> Option<u64> {
-        let cluster = case.plan.cluster.as_ref().filter(|_| case.nemesis == APPLICATION.name)?;
-        Some(SeedScenario::choose(case.seed, cluster, case.system, &case.nodes).scenario_count)
+        let is_scenario = case.nemesis == APPLICATION.name;
+        is_scenario.then(|| SeedScenario::choose(case.seed, self, case.system, &case.nodes).scenario_count)
     }
 
     fn finish_case(&self, case: Case) -> Result<Case, BadConfig> {
         drills::apply(case)
     }
-}
-
-fn config_of(registry: &Registry) -> &ProgramCluster {
-    registry.cluster().expect("a registry without a config plans simulated runs")
 }
 
 /// Generates the faults of the nemeses that also apply to Rust nodes, with times that suit the programs.

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::{CALLS, COMMAND, UPGRADE, fault_per_episode, spread_over_phase};
 use netsplit_nemesis::program_faults::ORIGINAL_VERSION;
@@ -13,6 +12,7 @@ use rand::seq::{IndexedRandom, IteratorRandom};
 use rand_chacha::ChaCha8Rng;
 
 use super::call_faults::{CallFailures, call_schedule};
+use crate::config_types::{ProgramCluster, ProgramConfig};
 
 /// Adds the faults of the requested nemeses whose own generators are empty, and renumbers the steps. The error names
 /// the table that the config lacks.
@@ -30,7 +30,7 @@ pub(crate) fn add_configured(
         if let Some(reason) = registry.node_kind().unsupported_reason(family) {
             return Err(reason);
         }
-        let Some(cluster) = registry.cluster() else { continue };
+        let Some(cluster) = registry.program_config() else { continue };
         let (rng, phase) = (&mut labeled_rng(seed, nemesis.name), Phase { length, calm_permille: 1000 });
         schedule.extend(if nemesis.name == CALLS.name {
             call_schedule(CallFailures::All, seed, length, registry, nodes)

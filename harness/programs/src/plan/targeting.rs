@@ -3,10 +3,11 @@
 //! Nemeses do not know about these keys. Each generated fault is narrowed to the hosts that it may affect, moved to
 //! another host, or removed. Hand-written schedules are not changed.
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_nemesis::{CLIENTS, Fault, Schedule, Step, Target, program_fault};
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
+
+use crate::config_types::ProgramCluster;
 
 /// The nodes that generated faults may affect.
 #[derive(Clone, Debug, Default)]

@@ -7,34 +7,30 @@ mod scenario;
 use std::path::Path;
 
 use netsplit_core::capsule::Capsule;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::plugin::program_support;
 use netsplit_core::judge::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_core::regressions::{LoadError, Projects, RuleStatus};
+use netsplit_core::regressions::{LoadError, Project, RuleStatus};
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::checks::blind_spots;
 
+use crate::config_types::ProgramCluster;
+use crate::diagnosis::checks::blind_spots;
 use crate::project::{find_current_config, is_in_checkout, require_project};
 use crate::simulate::probes::{timeouts, topology};
 
-/// The projects as they are checked out now.
-pub(crate) struct Checkouts;
-
-impl Projects for Checkouts {
+impl Project for ProgramCluster {
     fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Option<Case>, LoadError> {
-        let Some(stored) = capsule.plan.cluster.as_ref().filter(|cluster| cluster.file.is_some()) else {
+        if self.file.is_none() {
             require_project(capsule).map_err(LoadError::Unusable)?;
             return Ok(None);
-        };
+        }
 
         let config_file = find_current_config(capsule, file).map_err(LoadError::Unusable)?;
-        let current = program_support().read(&config_file).map_err(LoadError::Unusable)?;
+        let current = crate::config::read(&config_file).map_err(|error| LoadError::Unusable(error.to_string()))?;
         // The capsule chooses the path, and a downloaded directory could bring a config of its own.
-        let has_run_before = program_support().is_allowed(&current)
-            || program_support().is_allowed(stored) && stored.config_dir() == current.config_dir();
+        let has_run_before = current.check_allowed().is_ok()
+            || self.check_allowed().is_ok() && self.config_dir() == current.config_dir();
         if !has_run_before && !is_in_checkout(&config_file) {
             return Err(LoadError::Unusable(format!(
                 "{} is not part of this checkout; if you trust it, run this command in its directory",
@@ -45,7 +41,7 @@ impl Projects for Checkouts {
         let signature = netsplit_core::regressions::recorded_signature(file, capsule);
         scenario::check_names(&capsule.plan, signature.as_ref(), &current).map_err(LoadError::Outdated)?;
         scenario::check_storage(&capsule.plan, &current).map_err(LoadError::Outdated)?;
-        let registry = registry.with_cluster(&observe(current, stored, registry));
+        let registry = registry.with_cluster(&observe(current, self, registry));
         scenario::apply(&capsule.plan, &registry)
             .map(Some)
             .map_err(|error| LoadError::Outdated(format!("the scenario does not fit the current config: {error}")))

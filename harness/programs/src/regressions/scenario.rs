@@ -3,24 +3,24 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::plugin::program_support;
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{BadConfig, Config, Plan};
 use netsplit_core::recording::action_record::PlannedAction;
 use netsplit_core::registry::Registry;
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::checks::is_reported_as;
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::family::Family;
 use netsplit_workloads::Op;
 
+use crate::config_types::{ProgramCluster, ProgramConfig};
+use crate::diagnosis::checks::is_reported_as;
+
 /// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.
 fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
-    match &plan.cluster {
+    match plan.program_config() {
         Some(stored) if stored.nodes == current.nodes && current.has_command_nodes() => {
-            plan.deployment().count_scalable_nodes(&plan.nodes).max(1)
+            plan.deployment.count_scalable_nodes(&plan.nodes).max(1)
         }
         _ => current.default_node_count(),
     }
@@ -45,7 +45,7 @@ pub(super) fn check_names(plan: &Plan, signature: Option<&Signature>, current: &
         let mut checks = cluster.application.checks();
         checks.find(|(kind, name, _)| is_reported_as(*kind, name, signature)).map(|(_, name, _)| name.to_owned())
     };
-    match plan.cluster.as_ref().and_then(find_rule) {
+    match plan.program_config().and_then(find_rule) {
         Some(name) if find_rule(current).is_none() => {
             Err(format!("the rule \"{}\" (`{}`) no longer exists", sanitize(&name, 200), signature.anomaly))
         }
@@ -60,7 +60,7 @@ pub(super) fn check_storage(plan: &Plan, current: &ProgramCluster) -> Result<(),
         matches!(fault.class(), FaultClass::PowerOff | FaultClass::Disk) || fault.family() == Family::Amnesia.name()
     });
     for node in storage_faults.flat_map(|fault| fault.resolve_targets(None)) {
-        let stored = plan.cluster.as_ref().and_then(|stored| stored.service_definition(&node));
+        let stored = plan.program_config().and_then(|stored| stored.service_definition(&node));
         let Some((old, new)) = stored.zip(current.service_definition(&node)) else { continue };
         if let Some(path) = new.shared_volumes.keys().find(|path| !old.shared_volumes.contains_key(*path)) {
             let (path, node) = (sanitize(path, 200), sanitize(&node, 200));
@@ -72,7 +72,7 @@ pub(super) fn check_storage(plan: &Plan, current: &ProgramCluster) -> Result<(),
 
 /// Returns the scenario of `stored` for the config in `registry`.
 pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfig> {
-    let (old, new) = stored.cluster.as_ref().zip(registry.cluster()).expect("both sides have a config");
+    let (old, new) = stored.program_config().zip(registry.program_config()).expect("both sides have a config");
     let logins = planned_actions(stored).map(|action| action.client as usize);
     let config = Config {
         system: stored.system.clone(),
@@ -85,7 +85,7 @@ pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfi
         ..Config::default()
     };
     let fresh = Case::generate(stored.seed, &config, registry)?.plan;
-    let mut plan = Plan { cluster: fresh.cluster.clone(), ..stored.clone() };
+    let mut plan = Plan { deployment: fresh.deployment.clone(), ..stored.clone() };
     if old.all_nodes() != new.all_nodes() {
         adopt_nodes(&mut plan, &fresh);
     }
@@ -108,7 +108,7 @@ pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfi
         }
         let scripted_ops = plan.scripts.iter_mut().flatten().map(|planned| &mut planned.op);
         let ops = plan.setup.iter_mut().chain(scripted_ops).chain(&mut plan.finale).collect();
-        program_support().update_values(old, new, plan.seed, ops);
+        crate::application::actions::update_values(old, new, plan.seed, ops);
     }
     Case::from_plan(plan, registry)
 }

@@ -6,9 +6,9 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-pub(crate) use netsplit_core::config::clients::{Discover, Retry};
 use netsplit_runtime::net::call::CallError;
 
+pub(crate) use crate::config_types::clients::{Discover, Retry};
 use crate::config_types::{ProgramCluster, Request, node_address, split_node_name};
 
 /// A failed attempt to send a request, classified by whether and where the request can be retried.

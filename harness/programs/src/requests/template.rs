@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use netsplit_core::config::placeholders::{self, Segment, TripleBraces};
 use serde_json::Value as Json;
 
 use super::{IntegerRange, to_plain_text};
 use crate::config_types::is_placeholder_name;
+use crate::config_types::placeholders::{self, Segment, TripleBraces};
 
 /// The values of placeholders, keyed by [`Placeholder::key`].
 pub(crate) type Values = BTreeMap<String, Json>;

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use axum::http::HeaderMap;
-use netsplit_core::config::ProgramCluster;
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
 use super::redirects::Hop;
 use super::*;
+use crate::config_types::ProgramCluster;
 
 /// Text with the special characters of every supported syntax.
 const HOSTILE_TEXT: &str = "a'b\"c\\d`id`$(id)${HOME} *;--/*\r\nX: y&z=%41#?../{unique}é\\";

@@ -14,12 +14,11 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
-use crate::application::compose::read_env_file;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::external::names_secret;
-use netsplit_core::config::plugin::program_support;
 use netsplit_core::output_dir::write_atomically;
 
+use crate::application::compose::read_env_file;
+use crate::config_types::ProgramCluster;
+use crate::config_types::external::names_secret;
 use parts::{passwords_in, secret_parts};
 use spellings::Spelling;
 
@@ -36,7 +35,7 @@ impl Secrets {
         let Some((cluster, file)) = cluster.and_then(|cluster| Some((cluster, cluster.file.as_ref()?))) else {
             return Secrets::default();
         };
-        let values = program_support().read_external_values(Path::new(file));
+        let values = crate::config::read_external_values(Path::new(file));
         let mut values = values.unwrap_or_else(|| cluster.external_strings());
         // Programs also load this file themselves, with or without Compose.
         values.extend(read_env_file(&cluster.config_dir().join(".env")));

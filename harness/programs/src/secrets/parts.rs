@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use netsplit_core::config::external::{MIN_DISTINCTIVE_CHARS, names_password, names_secret};
 use serde_json::Value as Json;
+
+use crate::config_types::external::{MIN_DISTINCTIVE_CHARS, names_password, names_secret};
 
 /// A shorter password cannot be distinguished from other text.
 const MIN_PASSWORD_CHARS: usize = 3;

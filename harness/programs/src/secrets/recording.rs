@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use netsplit_checker::{Event, History, Value};
 use netsplit_core::recording::{EarlyEnd, Recording, content_digest, digest};
-use netsplit_diagnosis::records::checks::{Assumption, CheckRecord, Guess, Inconclusive, Mismatch, Observation};
 use netsplit_runtime::annotations::UnmaskedHashes;
 
 use super::Secrets;
+use crate::diagnosis::records::checks::{Assumption, CheckRecord, Guess, Inconclusive, Mismatch, Observation};
 
 impl Secrets {
     /// Masks a recording. Its digests stay the same, so that a capsule replays whichever values count as secrets.

@@ -2,7 +2,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
-use netsplit_core::config::external::MIN_DISTINCTIVE_CHARS;
+
+use crate::config_types::external::MIN_DISTINCTIVE_CHARS;
 
 /// The shortest fragment of a secret that is masked. It applies to Base64, and to a text that ends within a secret.
 const MIN_FRAGMENT_BYTES: usize = 6;

@@ -1,6 +1,7 @@
 //! Built-in cluster configs for well-known servers. netsplit provides the config files, and the servers must be
 //! installed on the host.
 
+mod built_in;
 mod etcd;
 mod etcd_lock;
 mod galera;
@@ -14,7 +15,7 @@ mod zookeeper;
 
 use netsplit_runtime::system::description::{FailureMode, SystemDescription};
 
-pub use netsplit_core::config::built_in::{BuiltInServer, Citation, Server};
+pub use self::built_in::{BuiltInServer, Citation, Server};
 
 /// All built-in cluster configs.
 pub const BUILT_IN_CLUSTERS: &[BuiltInServer] = &[
@@ -66,16 +67,15 @@ const fn describe(mechanism: &'static str, failures: &'static [FailureMode]) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::view::ClusterView;
-    use netsplit_core::config::ProgramCluster;
+    use crate::config_types::ProgramCluster;
 
     #[test]
     fn built_in_configs_are_valid_and_match_their_declared_names() {
         for built_in in BUILT_IN_CLUSTERS {
             let cluster = built_in.cluster();
-            assert_eq!(ClusterView(&cluster).display_name(), built_in.name);
+            assert_eq!(cluster.display_name(), built_in.name);
             assert_eq!(cluster.system().gives_up, built_in.gives_up);
-            assert!(ClusterView(&cluster).check_allowed().is_ok(), "a built-in server needs no --run-programs");
+            assert!(cluster.check_allowed().is_ok(), "a built-in server needs no --run-programs");
             assert!(built_in.instead.iter().all(|(part, _)| built_in.text.contains(part)));
         }
     }
@@ -85,12 +85,8 @@ mod tests {
         let superseded_sentinel =
             ProgramCluster { timeouts: None, discover: None, leader: None, ..redis::SENTINEL.cluster() };
         for cluster in SUPERSEDED_CLUSTERS.iter().map(BuiltInServer::cluster).chain([superseded_sentinel]) {
-            assert!(ClusterView(&cluster).check_allowed().is_ok(), "{:?}", cluster.name);
-            assert!(
-                ClusterView(&ProgramCluster { leader: cluster.ready.clone(), port: 1, ..cluster })
-                    .check_allowed()
-                    .is_err()
-            );
+            assert!(cluster.check_allowed().is_ok(), "{:?}", cluster.name);
+            assert!(ProgramCluster { leader: cluster.ready.clone(), port: 1, ..cluster }.check_allowed().is_err());
         }
     }
 

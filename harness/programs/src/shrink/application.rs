@@ -14,11 +14,11 @@ use netsplit_core::shrink::passes::{
 use netsplit_core::shrink::times::shift_to_start;
 use netsplit_core::shrink::{Search, actions};
 use netsplit_core::simulate::SimulationError;
-use netsplit_diagnosis::checks::find_violation;
-use netsplit_diagnosis::records::checks::CheckKind;
 use netsplit_nemesis::Step;
 
 use super::fault_alignment::{Milestone, align, distance_ms, find_milestones};
+use crate::diagnosis::checks::find_violation;
+use crate::diagnosis::records::checks::CheckKind;
 
 /// The largest plan whose faults and operations are few enough to be removed one by one.
 const MAX_SMALL_PLAN_FAULTS: usize = 4;

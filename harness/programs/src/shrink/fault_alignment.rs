@@ -9,9 +9,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use netsplit_core::recording::Recording;
-use netsplit_diagnosis::records::checks::CHECKS_HOST;
 use netsplit_nemesis::{Fault, Step};
 use netsplit_runtime::net::message_log::MessageEvent;
+
+use crate::diagnosis::records::checks::CHECKS_HOST;
 
 /// A message that contains one of the IDs of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -24,9 +24,10 @@ use netsplit_core::plan::Plan;
 use netsplit_core::shrink::passes::{
     Pass, remove_clients, remove_faults, remove_final_reads, remove_operations, trim_end,
 };
-use netsplit_core::shrink::{Search, nodes, times};
+use netsplit_core::shrink::{Search, Shrinker, nodes, times};
 use netsplit_core::simulate::SimulationError;
 
+use crate::config_types::ProgramCluster;
 use crate::shrink::same_violation::SameViolation;
 
 /// The passes for real programs. Their runs take seconds and the budget usually expires first, so the passes that help
@@ -78,26 +79,27 @@ const SMALL_APPLICATION_PASSES: &[Pass] = &[
     nodes::drop_nodes,
 ];
 
-/// Shrinks the plan, and confirms a result that was found with short time limits.
-pub(crate) fn run_until_confirmed(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    if let Some(original) = SameViolation::new(&search.trial, search.oracle.signature()) {
-        search.oracle.guard = Box::new(move |candidate| original.accepts(candidate));
-    }
-    if short_waits::saves_time(&search.trial) {
-        search.oracle.shortcut = Some(short_waits::shorten);
-    }
-
-    loop {
-        let is_complete = run_passes(search)?;
-        if short_waits::confirm(search)? && is_complete {
-            return Ok(());
+impl Shrinker for ProgramCluster {
+    /// Shrinks the plan, and confirms a result that was found with short time limits.
+    fn run_passes(&self, search: &mut Search<'_>) -> Result<(), SimulationError> {
+        if let Some(original) = SameViolation::new(&search.trial, search.oracle.signature()) {
+            search.oracle.guard = Box::new(move |candidate| original.accepts(candidate));
+        }
+        if short_waits::saves_time(&search.trial) {
+            search.oracle.shortcut = Some(short_waits::shorten);
+        }
+        loop {
+            let is_complete = repeat_passes(search)?;
+            if short_waits::confirm(search)? && is_complete {
+                return Ok(());
+            }
         }
     }
 }
 
 /// Repeats the passes until a round removes nothing or a limit is reached. Returns `false` if the passes were
 /// interrupted because a [confirmation](short_waits::confirm) is due.
-fn run_passes(search: &mut Search<'_>) -> Result<bool, SimulationError> {
+fn repeat_passes(search: &mut Search<'_>) -> Result<bool, SimulationError> {
     if search.plan().settings().has_services {
         application::try_named_operations(search)?;
         if search.plan().schedule.len() <= MAX_APPLICATION_FAULTS {

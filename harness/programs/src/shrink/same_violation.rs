@@ -16,9 +16,10 @@ use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::action_record::{ActionRecord, PlannedAction};
 use netsplit_core::shrink::Size;
-use netsplit_diagnosis::checks::find_violation;
-use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
-use netsplit_diagnosis::server_errors::SERVER_ERROR;
+
+use crate::diagnosis::checks::find_violation;
+use crate::diagnosis::records::checks::{CheckKind, Mismatch};
+use crate::diagnosis::server_errors::SERVER_ERROR;
 
 /// The properties of the original violation that a smaller run must keep.
 pub(super) struct SameViolation {

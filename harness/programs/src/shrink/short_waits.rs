@@ -6,13 +6,15 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::application::request::Period;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::to_millis;
 use netsplit_core::shrink::Search;
 use netsplit_core::shrink::oracle::{ShortenedCase, wait_after_main_phase};
 use netsplit_core::simulate::SimulationError;
+
+use crate::config_types::application::request::Period;
+use crate::config_types::{ProgramConfig, ProgramPlan};
 
 /// The time limit of an `eventually` check during an attempt.
 const CHECK_TIME_LIMIT: Duration = Duration::from_secs(20);
@@ -30,7 +32,7 @@ const LONG_WAIT: Duration = Duration::from_mins(10);
 /// Shortens the limits of a case whose programs have already run. Returns `None` if the limits are already short.
 pub(super) fn shorten(case: &Case) -> Option<ShortenedCase> {
     let (mut plan, mut smallest_limit) = (case.plan.clone(), None);
-    let cluster = plan.cluster.as_mut()?;
+    let mut cluster = plan.program_config()?.clone();
     let recovery = cluster.application.recovery.as_mut();
     if let Some(recovery) = recovery.filter(|recovery| recovery.late_work_timeout() > RECOVERY_TIME_LIMIT) {
         // The wait must outlast the bound that the user has set.
@@ -47,6 +49,7 @@ pub(super) fn shorten(case: &Case) -> Option<ShortenedCase> {
     let smallest_limit = smallest_limit?;
     // Only time limits have changed, so these are the programs that were already approved.
     cluster.allow();
+    plan.set_program_config(cluster);
     Some(ShortenedCase { case: case.with_plan(plan).ok()?, smallest_limit })
 }
 

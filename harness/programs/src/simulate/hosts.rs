@@ -11,6 +11,7 @@ use turmoil::Sim;
 
 use super::leader::LeaderTracker;
 use super::processes::Programs;
+use crate::config_types::ProgramConfig;
 
 /// Passes each fault to the host's program if it has one, and otherwise to its simulated machine.
 #[derive(Clone)]
@@ -52,7 +53,7 @@ impl ProgramHosts {
     /// Returns the programs, unless the connections between the nodes belong to simulated kernels, as those from Rust nodes
     /// to a real Redis do.
     fn connection_owner(&self) -> Option<&Programs> {
-        self.programs.as_ref().filter(|_| self.state.case.plan.cluster.is_some())
+        self.programs.as_ref().filter(|_| self.state.case.program_config().is_some())
     }
 
     /// Returns the programs and the node index of `host`, if the host runs a real program.

@@ -6,13 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::plan::Plan;
-use netsplit_diagnosis::records::checks::{CheckLog, Inconclusive};
 use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::MessageLog;
 
+use crate::config_types::ProgramConfig;
+use crate::diagnosis::records::checks::{CheckLog, Inconclusive};
+
 /// Makes a rule conclusive if the programs have used all of its empty keys.
 pub(super) fn accept_used_keys(checks: &mut CheckLog, plan: &Plan, log: &MessageLog, contents: &MessageContents) {
-    let Some(cluster) = &plan.cluster else { return };
+    let Some(cluster) = plan.program_config() else { return };
     for record in &mut checks.records {
         let Some(Inconclusive::NoData { redis_keys, .. }) = &record.inconclusive else { continue };
         let check = cluster.application.checks().find(|(kind, name, _)| *kind == record.kind && *name == record.name);

@@ -5,15 +5,10 @@ use std::rc::Rc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use crate::application::checks::context::{CheckProgress, start as start_checks};
-use netsplit_core::config::application::calls::ObservedCall;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{EarlyEnd, EarlyTermination, Recording, log};
 use netsplit_core::simulate::main_loop::Driver;
 use netsplit_core::simulate::{ProgramError, RunState, UnfinishedRun, on_run_thread};
-use netsplit_diagnosis::records::checks::{take as take_checks, take_guesses};
-use netsplit_diagnosis::records::crashes::ProgramCrash;
-use netsplit_diagnosis::records::node_errors;
 use turmoil::Sim;
 
 use super::clients::start as start_clients;
@@ -25,6 +20,12 @@ use super::oversized_results::OversizedResults;
 use super::probes::startup_probe::MeasuredStartup;
 use super::processes::Programs;
 use super::redis_keys;
+use crate::application::checks::context::{CheckProgress, start as start_checks};
+use crate::config_types::ProgramConfig;
+use crate::config_types::application::calls::ObservedCall;
+use crate::diagnosis::records::checks::{take as take_checks, take_guesses};
+use crate::diagnosis::records::crashes::ProgramCrash;
+use crate::diagnosis::records::node_errors;
 use crate::secrets::Secrets;
 
 /// The reason for a run.
@@ -50,6 +51,11 @@ pub(crate) struct RunOutcome {
     debug_output: DebugOutput,
 }
 
+/// Executes a case on a new thread. A run with real programs always records everything.
+pub(crate) fn run(case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+    on_run_thread(|| record(case, Purpose::Test, &DebugOptions::default(), cancel_flag)).result
+}
+
 /// Runs and inspects a case. The recording is partial if the run stopped at [`DebugOptions::stop_at`].
 pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Recording, UnfinishedRun>, DebugOutput) {
     let outcome = on_run_thread(|| record(case, Purpose::Test, options, &AtomicBool::new(false)));
@@ -58,7 +64,7 @@ pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Record
 
 /// Executes a case on the current thread, and masks the project's secrets in the outcome.
 pub(crate) fn record(case: &Case, purpose: Purpose, options: &DebugOptions, cancel_flag: &AtomicBool) -> RunOutcome {
-    let secrets = Rc::new(Secrets::read(case.plan.cluster.as_ref()));
+    let secrets = Rc::new(Secrets::read(case.program_config()));
     let state = RunState::new(case.clone());
 
     let mut run = ProgramRun {
@@ -121,7 +127,7 @@ impl Driver for ProgramRun<'_> {
         };
         hosts.start(sim);
 
-        if state.case.plan.cluster.is_none() {
+        if state.case.program_config().is_none() {
             netsplit_core::simulate::clients::start(sim, state);
             return hosts;
         }

@@ -13,9 +13,8 @@ use netsplit_workloads::{Client, Invocation, Op};
 use super::validation::validate_placeholder_names;
 use super::{Registers, RequestTable};
 use crate::application::actions::Login;
-use crate::config_types::Application;
+use crate::config_types::{Application, ProgramCluster};
 use crate::requests::Requester;
-use crate::view::ClusterView;
 
 /// Creates a client for an in-process service from the requests that read and write its registers. The requests use the
 /// config file syntax.
@@ -58,7 +57,7 @@ struct ClusterClient {
     login: Option<Login>,
 }
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Creates a client for the named workload.
     pub(crate) fn create_table_client(&self, workload: &str, run: &ClientRun<'_>, net: &Net) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();

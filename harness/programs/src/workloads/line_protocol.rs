@@ -8,7 +8,6 @@
 //! ```
 
 use netsplit_checker::Value;
-pub use netsplit_core::config::clients::ClientProgram;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::Op;
 use serde::Deserialize;
@@ -16,6 +15,7 @@ use serde_json::{Value as Json, json};
 
 pub use super::ClientWorkload;
 use super::WorkloadDefinition;
+pub use crate::config_types::clients::ClientProgram;
 use crate::requests::excerpt;
 
 /// A response from a client program.

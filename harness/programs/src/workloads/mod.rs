@@ -9,7 +9,6 @@
 //! | `validation` | Finds mistakes in these requests. |
 //! | [`line_protocol`] | Defines the JSON Lines protocol for client programs. |
 //! | `server`, `single_object` | Choose the load and the keys for a seed, and query a node for its readiness and the leader. |
-//! | `monotonic` | Queries a node for numbers that must never decrease. |
 
 mod client;
 mod counter;
@@ -17,7 +16,6 @@ pub mod line_protocol;
 mod lists;
 mod lock;
 mod membership;
-pub(crate) mod monotonic;
 mod queue;
 mod registers;
 mod server;
@@ -28,8 +26,8 @@ pub(crate) mod validation;
 
 use std::sync::Arc;
 
+pub use crate::config_types::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
 use netsplit_checker::Value;
-pub use netsplit_core::config::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::claim::CLAIM;
 use netsplit_workloads::load::KeyDistribution;
@@ -41,10 +39,10 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use crate::application::{actions, test_commands};
-use crate::view::ClusterView;
+use crate::config_types::ProgramCluster;
 use crate::workloads::line_protocol::ClientProgram;
 
-use crate::config_types::{Api, ProgramCluster, Request};
+use crate::config_types::{Api, Request};
 use crate::placeholder_client::placeholder_client;
 use crate::requests::{RequestPurpose, Requester};
 pub use client::by_requests;
@@ -140,7 +138,7 @@ impl WorkloadDefinition {
     /// Looks up a workload by name. An unknown name is an error.
     ///
     /// The two register workloads share a name and decode responses in the same way. Use
-    /// [`ClusterView::definition`] to distinguish them.
+    /// [`ProgramCluster::definition`] to distinguish them.
     pub(super) fn by_name(name: &str) -> Result<&'static WorkloadDefinition, String> {
         let definition = DEFINITIONS.iter().copied().find(|definition| definition.workload.name == name);
         definition.ok_or_else(|| format!("`{name}` is not a workload for real programs"))
@@ -166,7 +164,7 @@ fn visit_request_tables(cluster: &mut ProgramCluster, mut visit: impl FnMut(&'st
     }
 }
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the request tables of the config, each with the name of its workload.
     pub(crate) fn request_tables(&self) -> impl Iterator<Item = (&'static str, &dyn RequestTable)> {
         DEFINITIONS.iter().filter_map(|definition| Some((definition.workload.name, definition.request_table(self)?)))
@@ -185,7 +183,7 @@ impl ClusterView<'_> {
     }
 
     /// Returns the workloads that the config supports, in order of preference.
-    pub(crate) fn workloads(&self) -> Vec<&'static Workload> {
+    pub fn workloads(&self) -> Vec<&'static Workload> {
         if let Some(maelstrom) = &self.maelstrom {
             return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
         }
@@ -255,7 +253,7 @@ mod tests {
                 visited_requests
                     .extend(table.requests_mut().into_iter().map(|(_, _, request)| (name, request.clone())));
             });
-            let view = ClusterView(&cluster);
+            let view = cluster;
             let tables = view.request_tables();
             let requests_by_shared_ref = tables.flat_map(|(name, table)| {
                 table.requests().into_iter().map(move |table_request| (name, table_request.clone()))
@@ -267,7 +265,7 @@ mod tests {
     #[test]
     fn an_unknown_name_does_not_fall_back_to_another_workload() {
         let cluster = parse(ALL_TABLES).unwrap();
-        let cluster = ClusterView(&cluster);
+        let cluster = cluster;
         assert!(cluster.definition("bank").is_none() && cluster.request_table("bank").is_none());
         assert!(WorkloadDefinition::by_name("bank").is_err());
     }

@@ -14,13 +14,13 @@ use netsplit_workloads::load::{self, KeyDistribution};
 
 use super::ScriptGenerator;
 use crate::application::actions;
+use crate::config_types::ProgramCluster;
 use crate::requests::{RedirectTarget, RequestArgs, RequestPurpose, Requester, Routes, to_plain_text};
-use crate::view::ClusterView;
 
 /// The responses with which a node reports that it is the leader.
 const IS_LEADER_RESPONSES: [&str; 6] = ["true", "t", "1", "leader", "master", "primary"];
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the key distribution for a seed and the function that generates operations on those keys. Returns `None`
     /// if the workload has no keys to vary.
     pub(crate) fn key_generation(&self, workload: &Workload, seed: u64) -> Option<(KeyDistribution, ScriptGenerator)> {
@@ -33,7 +33,7 @@ impl ClusterView<'_> {
     }
 }
 
-impl Server for ClusterView<'_> {
+impl Server for ProgramCluster {
     fn timeouts(&self) -> Vec<Duration> {
         self.timeouts.iter().flatten().map(|timeout| timeout.0).collect()
     }

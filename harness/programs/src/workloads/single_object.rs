@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use netsplit_workloads::Script;
 
-use crate::view::ClusterView;
+use crate::config_types::ProgramCluster;
 
 const SINGLE_KEY: &str = "k0";
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns whether none of the workload's requests uses `{key}`, so that all operations act on a single object.
     pub(crate) fn has_single_object(&self, workload: &str) -> bool {
         self.request_table(workload).is_some_and(|table| !table.requests().iter().any(|request| request.has_key()))

@@ -10,7 +10,6 @@ use super::visit_request_tables;
 use crate::application::actions::shared_value_names;
 use crate::config_types::{Login, ProgramCluster, ProtocolCall, Request, RequestContext, RequestOptions, Template};
 use crate::requests::outcome::RequestPurpose::{self, Cas, Read, Ready};
-use crate::view::ClusterView;
 
 /// A validation error in one request of the config file.
 pub(crate) struct RequestError {
@@ -57,11 +56,11 @@ pub(crate) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login
     has_non_http_request
 }
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Validates all requests in the config, and returns the first error.
     pub(crate) fn validate_requests(&self) -> Result<(), RequestError> {
         let mut first_error = None;
-        visit_requests(&mut self.0.clone(), |path, intent, request| {
+        visit_requests(&mut self.clone(), |path, intent, request| {
             if first_error.is_none() {
                 first_error = self.validate_request(path[0], request, intent).err().map(|reason| RequestError {
                     reason: format!("`{}`: {reason}", path.join(".")),

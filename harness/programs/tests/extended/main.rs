@@ -13,14 +13,12 @@ mod redis;
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_nemesis::{Fault, Schedule, Step};
-// These crates register their plugins when they are linked.
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::{Recording, SimulationError, log, run};
-use netsplit_report as _;
+use netsplit_nemesis::{Fault, Schedule, Step};
+use netsplit_programs::config_types::ProgramCluster;
 use netsplit_systems as _;
 use serde_json::{Value as Json, json};
 

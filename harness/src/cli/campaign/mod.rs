@@ -17,9 +17,10 @@ use netsplit_campaign::specification::spec::{Cell, Spec};
 use netsplit_core::model::Model;
 use netsplit_core::plan::default_mix::campaign_nemeses;
 use netsplit_core::registry::Registry;
+use netsplit_core::suggestions::find_line_with_string;
 use netsplit_core::text::format_count;
-use netsplit_input::suggestions::find_line_with_string;
-use netsplit_input::untrusted;
+use netsplit_core::untrusted;
+use netsplit_programs::config_types::ProgramConfig;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
@@ -138,14 +139,14 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8>
     let registry = resolve_registry(options.cluster.as_deref(), single_system(&options.systems), registry)?;
     let registry = arguments.date.apply(registry)?;
     // The regression tests read the config again in worker processes.
-    registry.cluster().inspect(|cluster| cluster.allow_persistently());
+    registry.program_config().inspect(|cluster| cluster.allow_persistently());
     let registry = &programs::with_observed_timeouts(registry);
     let has_default_canary = options.canary_runs.is_none();
     let has_default_faults = options.nemeses.is_empty();
     let (mut spec, skipped_scenarios) = Spec::with_model(options, model, resolve_shard(arguments.shard)?, registry)?;
     programs::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
-    registry.cluster().inspect(|cluster| cluster.allow_persistently());
+    registry.program_config().inspect(|cluster| cluster.allow_persistently());
     warn_about_ignored_flags(&spec, registry);
     let dir = arguments.out.clone().unwrap_or_else(|| directory::default_dir(&spec));
     if arguments.resume

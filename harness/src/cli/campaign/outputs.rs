@@ -13,9 +13,9 @@ use netsplit_campaign::output::github::Artifact;
 use netsplit_campaign::output::{github, next_steps, summary};
 use netsplit_campaign::run::Event;
 use netsplit_core::regressions::RegressionStatus;
+use netsplit_core::report::table::Table;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::text::format_count;
-use netsplit_report::table::Table;
 use tempfile::TempDir;
 
 use crate::cli::arguments::OpenArgument;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_core::registry::Registry;
-use netsplit_input::untrusted;
+use netsplit_core::untrusted;
 
 use crate::cli::arguments::split_systems;
 use crate::cli::config::config_path;

@@ -6,10 +6,9 @@ use netsplit_compare::experiment::example::{Example, dir_name};
 use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
 use netsplit_compare::table::{Occurrence, Profile};
-use netsplit_config::ProgramCluster;
 use netsplit_core::capsule;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 use serde_json::json;
 
 use super::jobs_error;
@@ -89,7 +88,7 @@ pub(super) fn write_all(shrunk_anomalies: &[ShrunkAnomaly<'_>], out_dir: &Path) 
 
 /// Writes the run of an example to `dir`, and returns the command that shows the anomaly.
 fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String> {
-    trial.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+    trial.case.deployment.approve_replays();
     trial
         .files(dir, None, None)
         .and_then(|files| capsule::write_run_dir(dir, &files))

@@ -16,7 +16,7 @@ pub(super) fn with_progress<T>(heading: &str, parallelism: usize, work: impl FnO
     with_bar(parallelism, |jobs, bar| {
         if std::io::stderr().is_terminal() {
             bar.set_style(style("{prefix} {bar:20} {pos}/{len} runs"));
-            bar.set_prefix(netsplit_input::untrusted::sanitize(heading, 100));
+            bar.set_prefix(netsplit_core::untrusted::sanitize(heading, 100));
             return work(jobs);
         }
         output::print_progress_part(&format!("{heading} "));

@@ -5,11 +5,12 @@ use std::path::Path;
 use netsplit_compare::experiment::Experiment;
 use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
 use netsplit_compare::study::{Study, expand_lists};
-use netsplit_config::built_in::BuiltInServer;
 use netsplit_core::registry::Registry;
 use netsplit_core::system_name::SystemName;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_core::variant::parse_value;
-use netsplit_input::untrusted::shell_quote;
+use netsplit_programs::config_types::ProgramConfig;
+use netsplit_programs::servers::BuiltInServer;
 use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 
@@ -35,7 +36,7 @@ pub(super) struct Column {
 impl Column {
     /// Returns whether a Compose file sets the number of nodes.
     fn has_fixed_nodes(&self) -> bool {
-        self.system.registry.cluster().is_some_and(|cluster| !cluster.has_command_nodes())
+        self.system.registry.program_config().is_some_and(|cluster| !cluster.has_command_nodes())
     }
 
     pub(super) fn plan(&self, first_seed: u64, settings: &ComparisonSettings) -> Result<Experiment> {
@@ -130,7 +131,7 @@ pub(super) fn warn_about_ignored_flags(
     }
 
     let is_maelstrom =
-        |column: &Column| column.system.registry.cluster().is_some_and(|cluster| cluster.maelstrom.is_some());
+        |column: &Column| column.system.registry.program_config().is_some_and(|cluster| cluster.maelstrom.is_some());
     if study.regions.is_some() {
         ignored_flags::warn(&["--latency"], "to a study that gives the round trips");
     } else if columns.iter().all(is_maelstrom) {
@@ -211,7 +212,7 @@ fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Regis
         return Err(CliError::internal(format!("{name}: {install_hint}")));
     }
     let registry = with_observed_timeouts(resolve_registry(config_path.as_deref(), Some(program), registry)?);
-    let system = match registry.cluster() {
+    let system = match registry.program_config() {
         Some(cluster) => cluster.system(),
         None => registry.system(name)?,
     };

@@ -5,7 +5,7 @@ use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly, Summary, 
 use netsplit_compare::study;
 use netsplit_compare::table::{Profile, Scorecard};
 use netsplit_core::judge::assessment::CrossChecks;
-use netsplit_report::assessment_text::describe_cross_checks;
+use netsplit_core::report::assessment_text::describe_cross_checks;
 
 use crate::cli::output::{print_important_verbatim, terminal_width};
 use crate::cli::{print_important, print_info, wrap};

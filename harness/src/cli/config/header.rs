@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, default_mix};
-use netsplit_report::formatting::format_list;
+use netsplit_core::report::formatting::format_list;
+use netsplit_programs::config_types::ProgramConfig;
 use sha2::{Digest, Sha256};
 
 use super::PlanSource;
@@ -39,7 +40,7 @@ impl PlanSource {
         parts.push(if is_single { format!("seed {}", seeds.start) } else { format!("seeds {seeds:?}") });
 
         // In a range, each run of a real program prints its own load.
-        if is_single || first_case.cluster.is_none() {
+        if is_single || first_case.program_config().is_none() {
             let mut config =
                 Config { nodes: Config::default_nodes(&self.registry), ..self.config_for_seed(seeds.start) };
             for flag in PLAN_FLAGS.iter().filter(|flag| is_varied(flag.name)) {

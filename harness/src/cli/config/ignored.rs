@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
+use netsplit_programs::config_types::ProgramConfig;
 
 use super::PlanSource;
 use crate::cli::{ignored_flags, output};
@@ -61,7 +62,7 @@ impl PlanSource {
         if first_case.system.redis.is_none() {
             ignored_flags::warn(&["--redis"], "to a system that does not use Redis");
         }
-        if first_case.plan.cluster.as_ref().is_some_and(|cluster| cluster.real_time) {
+        if first_case.plan.program_config().is_some_and(|cluster| cluster.real_time) {
             ignored_flags::warn(&["--date"], "in real-time mode, in which programs see the real date");
         }
         if self.manual_schedule.is_some() {

@@ -1,7 +1,8 @@
 //! Chooses the date on which real programs start. Like the seed, it can change a whole run.
 
+use netsplit_core::date;
 use netsplit_core::registry::Registry;
-use netsplit_input::date;
+use netsplit_programs::config_types::ProgramConfig;
 
 use super::target::needs_programs;
 use crate::cli::{CliError, Result};
@@ -23,7 +24,7 @@ impl DateArgument {
             return Ok(registry);
         }
 
-        let mut cluster = registry.cluster().cloned().ok_or_else(|| needs_programs("--date"))?;
+        let mut cluster = registry.program_config().cloned().ok_or_else(|| needs_programs("--date"))?;
         cluster.date.clone_from(&self.date);
         Ok(registry.with_cluster(&cluster))
     }

@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use netsplit_config::built_in::BuiltInServer;
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::NONE;
+use netsplit_programs::ProgramRegistry;
+use netsplit_programs::config_types::ProgramConfig;
+use netsplit_programs::servers::BuiltInServer;
 
 use super::{PlanArguments, start_date};
 use crate::cli::output::print_progress;
@@ -26,7 +28,7 @@ impl PlanArguments {
     /// Adds the flags for real programs, and what a probe observes, to the registry's config. Rust nodes have no config.
     fn complete_cluster(&self, registry: Registry) -> Result<Registry> {
         let registry = self.date.apply(registry)?;
-        let Some(mut cluster) = registry.cluster().cloned() else {
+        let Some(mut cluster) = registry.program_config().cloned() else {
             return if self.real_time { Err(needs_programs("--real-time")) } else { Ok(registry) };
         };
 

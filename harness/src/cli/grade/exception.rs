@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use netsplit_diagnosis::stack_trace::StackTrace;
+use netsplit_programs::diagnosis::stack_trace::StackTrace;
 
 /// The starter's library, which calls the student's code.
 const LIBRARY_FILE: &str = "cluster.py";

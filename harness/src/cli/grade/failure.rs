@@ -4,7 +4,7 @@ use std::path::Path;
 
 use netsplit_campaign::exercises::{StageResult, StageScenario, StageStatus};
 use netsplit_core::pipeline::Trial;
-use netsplit_report::Report;
+use netsplit_core::report::Report;
 use textwrap::{Options, WordSplitter, wrap};
 
 use super::exception;

@@ -8,13 +8,12 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus, render_junit};
 use netsplit_campaign::run::{Campaign, RunOptions};
-use netsplit_config::find_installed_program;
 use netsplit_core::judge::EXIT_HARNESS_FAILURE;
-use netsplit_core::output_dir;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
-use netsplit_input::suggestions::unknown_name_message;
-use netsplit_input::untrusted;
+use netsplit_core::suggestions::unknown_name_message;
+use netsplit_core::{output_dir, untrusted};
+use netsplit_programs::config_types::{ProgramConfig, find_installed_program};
 use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments, with_default};
@@ -65,7 +64,7 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     arguments.seeds.validate(MAX_SEEDS)?;
     let path = &arguments.config;
     let student_registry = resolve_registry(Some(path), None, registry)?;
-    let api = student_registry.cluster().and_then(|cluster| cluster.application.api);
+    let api = student_registry.program_config().and_then(|cluster| cluster.application.api);
     let no_api =
         "an exercise needs `api = \"shortener\"` or `api = \"ping-pong\"`; `netsplit new --exercise` writes a starter";
     let exercise = Exercise::for_api(api.ok_or_else(|| CliError::in_file(path, no_api))?);
@@ -79,7 +78,7 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     prepare_output_dir(&arguments.out, &output_names)?;
     interrupt::install_handlers("stopping");
 
-    let is_configured = student_registry.cluster().is_some_and(|cluster| cluster.real_time);
+    let is_configured = student_registry.program_config().is_some_and(|cluster| cluster.real_time);
     if arguments.real_time || is_configured || is_engine_unavailable() {
         student_config.insert("real_time".to_owned(), true.into());
         announce_real_time(&stages);
@@ -159,13 +158,13 @@ fn run_stage(
     let registry = resolve_registry(Some(config), None, registry)?;
     require_server_installed(&registry)?;
     // The runs happen in worker processes.
-    registry.cluster().inspect(|cluster| cluster.allow_persistently());
+    registry.program_config().inspect(|cluster| cluster.allow_persistently());
 
     let folder = arguments.out.join(stage.name);
     // A campaign would retry the findings of the previous one, which belong to older code.
     let _claim = output_dir::claim_and_clear(&folder).map_err(|error| write_error(&folder, &error))?;
 
-    let is_real_time = registry.cluster().is_some_and(|cluster| cluster.real_time);
+    let is_real_time = registry.program_config().is_some_and(|cluster| cluster.real_time);
     // In real time, a run that has to wait for a core makes correct servers time out.
     let default_jobs = if is_real_time { (cpu_count() / 2).clamp(1, MAX_REAL_TIME_JOBS) } else { cpu_count() };
     let jobs = interrupt::jobs(arguments.jobs.count_or(default_jobs));

@@ -6,19 +6,18 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use netsplit_campaign::specification::cell::Cell;
-use netsplit_core::capsule;
 use netsplit_core::judge::Signature;
 use netsplit_core::pipeline::Frequency;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::{Row, Table};
 use netsplit_core::shrink::with_experiments;
-use netsplit_core::system_name;
 use netsplit_core::text::format_count;
+use netsplit_core::{capsule, system_name};
 use netsplit_learn::lessons::{self, LESSONS_DIR};
 use netsplit_learn::matrix::aggregate::Aggregate;
 use netsplit_learn::matrix::counterexamples::GALLERY_DIR;
 use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, counterexamples, messages, stored};
-use netsplit_report::table::{Row, Table};
 
 use super::settings::SavedScope;
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};

@@ -2,11 +2,11 @@
 
 use netsplit_core::output_dir::Claim;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_learn::matrix::counterexamples::{self, Counterexample, GALLERY_DIR};
 use netsplit_learn::matrix::gallery::{self, ShrunkExample};
 use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, messages, stored};
-use netsplit_report::table::Table;
 
 use super::settings::{self, ScopeFlags};
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use netsplit_config::built_in::BuiltInServer;
 use netsplit_core::capsule;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_learn::servers::{self, Budget, ServerResult};
-use netsplit_report::table::Table;
+use netsplit_programs::servers::BuiltInServer;
 
 use super::{Arguments, check};
 use crate::cli::output::emit_json_rows;

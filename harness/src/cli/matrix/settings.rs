@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, FromArgMatches};
 use netsplit_campaign::specification::cell::RunSize;
 use netsplit_core::plan::LinkLatency;
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_learn::matrix::{Scope, describe};
 use serde::{Deserialize, Serialize};
 

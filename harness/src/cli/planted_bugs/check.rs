@@ -5,9 +5,9 @@ use std::path::Path;
 
 use netsplit_campaign::SweepError;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::table::Table;
 use netsplit_learn::planted_bugs::bugs::Bug;
 use netsplit_learn::planted_bugs::describe;
-use netsplit_report::table::Table;
 
 use super::{Arguments, CSV_FILE};
 use crate::cli::output::print_differences;

@@ -9,7 +9,7 @@ mod runtimes;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
 use netsplit_programs::application::images;
 

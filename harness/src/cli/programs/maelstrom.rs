@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_config::maelstrom::Maelstrom;
-use netsplit_config::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
-use netsplit_config::template::Template;
 use netsplit_core::plan::{Config, to_millis};
 use netsplit_core::registry::Registry;
+use netsplit_programs::config_types::maelstrom::Maelstrom;
+use netsplit_programs::config_types::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
+use netsplit_programs::config_types::template::Template;
 use netsplit_programs::maelstrom::program;
 
 use crate::cli::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments};

@@ -5,9 +5,9 @@ mod maelstrom;
 
 use std::collections::BTreeSet;
 
-use netsplit_config::ProgramCluster;
-use netsplit_config::built_in::BuiltInServer;
 use netsplit_programs::application::images;
+use netsplit_programs::config_types::{ProgramCluster, ProgramConfig};
+use netsplit_programs::servers::BuiltInServer;
 use netsplit_programs::simulate::probes::{timeouts, topology};
 use netsplit_programs::simulate::processes;
 
@@ -59,13 +59,13 @@ fn require_built_in_server(cluster: &ProgramCluster) -> Result<()> {
 ///
 /// For an application, the run also shows which services call each other.
 pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
-    let Some(cluster) = registry.cluster().map(topology::decide_kind) else { return registry };
+    let Some(cluster) = registry.program_config().map(topology::decide_kind) else { return registry };
     let registry = if cluster.application.kind.is_some() { registry.with_cluster(&cluster) } else { registry };
     if cluster.application.topology.is_some() {
         return registry;
     }
     let cluster_without_timeouts =
-        registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
+        registry.program_config().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
     let Some(cluster) = cluster_without_timeouts.cloned() else { return with_measured_startup(registry) };
     registry
         .with_cluster(&timeouts::observe(&registry).unwrap_or(ProgramCluster { timeouts: Some(Vec::new()), ..cluster }))
@@ -73,7 +73,7 @@ pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
 
 /// Fills in the startup time of the cluster's services, unless the config file sets it.
 pub(super) fn with_measured_startup(registry: Registry) -> Registry {
-    let needs_probe = registry.cluster().is_some_and(|cluster| cluster.application.measure_startup);
+    let needs_probe = registry.program_config().is_some_and(|cluster| cluster.application.measure_startup);
     let measured_cluster = needs_probe.then(|| timeouts::measure_startup(&registry)).flatten();
     measured_cluster.map(|cluster| registry.with_cluster(&cluster)).unwrap_or(registry)
 }
@@ -81,7 +81,7 @@ pub(super) fn with_measured_startup(registry: Registry) -> Registry {
 /// Fails with the install command if a built-in server or the server of an image is not installed. Prints the server
 /// that replaces each image.
 pub(super) fn require_server_installed(registry: &Registry) -> Result<()> {
-    let Some(cluster) = registry.cluster() else { return Ok(()) };
+    let Some(cluster) = registry.program_config() else { return Ok(()) };
     let services = cluster.application.services.values();
     for image in services.filter_map(|service| service.image.as_deref()).collect::<BTreeSet<_>>() {
         if let Some(server) = images::describe_installed(image).map_err(CliError::internal)? {

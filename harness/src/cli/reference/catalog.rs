@@ -8,6 +8,7 @@ use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_learn::planted_bugs::bugs::BUGS;
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
+use netsplit_programs::ProgramRegistry;
 use netsplit_runtime::system::parameters::{Design, Parameter};
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 

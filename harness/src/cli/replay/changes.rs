@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use netsplit_config::ProgramCluster;
-use netsplit_config::nodes::CLIENT_FACING_PREFIX;
-use netsplit_config::plugin::program_support;
-use netsplit_config::template::Template;
+use netsplit_core::deployment::PlannedDeployment;
 use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
+use netsplit_programs::config_types::nodes::CLIENT_FACING_PREFIX;
+use netsplit_programs::config_types::template::Template;
+use netsplit_programs::config_types::{ProgramCluster, ProgramConfig};
 
 use crate::cli::config::{config_path, resolve_registry};
 use crate::cli::{CliError, Result, output};
@@ -53,7 +53,7 @@ impl ChangeFlags {
 
     /// Returns `case` with the requested changes.
     pub(super) fn apply(&self, mut case: Case) -> Result<Case> {
-        if self.is_used() && case.plan.cluster.is_none() {
+        if self.is_used() && case.program_config().is_none() {
             return Err(CliError::usage(format!(
                 "--env and --config apply only to real programs, but {} is a simulated system; change its code, \
                  rebuild it and replay with --out DIR",
@@ -63,7 +63,7 @@ impl ChangeFlags {
         if let Some(file) = &self.config {
             let file = file.to_str().and_then(config_path).unwrap_or_else(|| file.clone());
             let current_registry = resolve_registry(Some(&file), None, &case.registry)?;
-            let current = current_registry.cluster().expect("a config file registers its cluster");
+            let current = current_registry.program_config().expect("a config file registers its cluster");
             case = change_cluster(case, |recorded| take_programs(recorded, current, &file))?;
         }
         for variable in &self.env {
@@ -77,7 +77,7 @@ impl ChangeFlags {
 /// Changes the config of a case. The result is approved only if the original was, because it still contains commands
 /// from the capsule.
 fn change_cluster(case: Case, change: impl FnOnce(&mut ProgramCluster) -> Result<()>) -> Result<Case> {
-    let Some(mut cluster) = case.plan.cluster.clone() else { return Ok(case) };
+    let Some(mut cluster) = case.program_config().cloned() else { return Ok(case) };
     change(&mut cluster)?;
     // By default, a system is named after its program, which may have changed.
     if cluster.system().name != case.plan.system {
@@ -86,11 +86,11 @@ fn change_cluster(case: Case, change: impl FnOnce(&mut ProgramCluster) -> Result
     if is_approved(&case) {
         cluster.allow();
     }
-    Ok(case.with_plan(Plan { cluster: Some(cluster), ..case.plan.clone() })?)
+    Ok(case.with_plan(Plan { deployment: PlannedDeployment::new(cluster), ..case.plan.clone() })?)
 }
 
 fn is_approved(case: &Case) -> bool {
-    case.plan.cluster.as_ref().is_none_or(|cluster| program_support().is_allowed(cluster))
+    case.program_config().is_none_or(|cluster| cluster.check_allowed().is_ok())
 }
 
 /// Replaces everything in `recorded` that defines the programs with the settings of `current`, which was read from

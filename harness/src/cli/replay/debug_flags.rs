@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
 use netsplit_core::real_duration;
-use netsplit_diagnosis::debug_options::{DebugOptions, StopAction};
+use netsplit_programs::config_types::ProgramConfig;
+use netsplit_programs::diagnosis::debug_options::{DebugOptions, StopAction};
 
 use crate::cli::{CliError, Result};
 
@@ -95,7 +96,7 @@ fn parse_exec(case: &Case, words: &[String]) -> Result<StopAction> {
 /// Returns the node that the value `name` of `flag` refers to. The name of a service refers to its first node. Fails
 /// unless the node runs a real program in simulated time.
 pub(super) fn find_program_node(case: &Case, flag: &str, name: &str) -> Result<String> {
-    let Some(cluster) = &case.plan.cluster else {
+    let Some(cluster) = case.program_config() else {
         return Err(CliError::usage(format!(
             "{flag} applies only to real programs, but {} is a simulated system; use --out DIR to get its log and files",
             case.system.name

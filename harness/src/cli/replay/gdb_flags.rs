@@ -1,10 +1,10 @@
 //! The flags of `netsplit replay` that start gdb, and `--until crash`.
 
-use netsplit_config::find_installed_program;
 use netsplit_core::plan::case::Case;
 use netsplit_core::simulate;
-use netsplit_diagnosis::debug_options::{DebugOptions, GdbOptions};
-use netsplit_diagnosis::records::crashes::GDB_INSTALL_HINT;
+use netsplit_programs::config_types::find_installed_program;
+use netsplit_programs::diagnosis::debug_options::{DebugOptions, GdbOptions};
+use netsplit_programs::diagnosis::records::crashes::GDB_INSTALL_HINT;
 
 use super::debug_flags::find_program_node;
 use crate::cli::output::print_progress;

@@ -5,7 +5,6 @@
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_config::NO_REPLAY_REASON;
 use netsplit_core::capsule::{Capsule, LOG_FILE};
 use netsplit_core::judge::check_run;
 use netsplit_core::pipeline::Trial;
@@ -13,7 +12,8 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions;
-use netsplit_diagnosis::debug_options::{DebugError, DebugOptions, DebugOutput, StopAction};
+use netsplit_programs::config_types::NO_REPLAY_REASON;
+use netsplit_programs::diagnosis::debug_options::{DebugError, DebugOptions, DebugOutput, StopAction};
 use netsplit_programs::simulate::run_with_debugging;
 use serde_json::json;
 

@@ -13,7 +13,6 @@ mod stop;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use netsplit_config::NO_REPLAY_REASON;
 use netsplit_core::capsule::{self, Capsule, CapsuleError, capsule_path};
 use netsplit_core::judge::stored::Label;
 use netsplit_core::pipeline::Trial;
@@ -24,6 +23,7 @@ use netsplit_core::recording::{Recording, digest};
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::simulate::redis_server;
+use netsplit_programs::config_types::{NO_REPLAY_REASON, ProgramConfig};
 use netsplit_programs::project;
 use serde_json::json;
 
@@ -99,7 +99,7 @@ impl ProgramConsent {
             return Ok(());
         }
 
-        match &read_capsule(path, registry)?.1.plan.cluster {
+        match read_capsule(path, registry)?.1.program_config() {
             Some(cluster) if self.run_programs => {
                 cluster.allow();
                 cluster.allow_persistently();
@@ -158,7 +158,7 @@ fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) ->
     let results = &trial.results;
     let assessment = trial.assess();
     print_run_and_verdict(path, capsule, trial);
-    print_info(&format!("checked  {}", netsplit_report::assessment_text::guarantees(&assessment)));
+    print_info(&format!("checked  {}", netsplit_core::report::assessment_text::guarantees(&assessment)));
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     super::crashes::print_crashes(&trial.recording);
 
@@ -208,16 +208,16 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
 
 /// Fails if a server that the run needs is not installed, and warns if the run's programs have changed.
 pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<()> {
-    if let Some(cluster) = &case.plan.cluster {
+    if let Some(cluster) = case.program_config() {
         // With `--config`, the run uses another project than the capsule.
-        if capsule.plan.cluster.as_ref().is_some_and(|recorded| recorded.file == cluster.file) {
+        if capsule.plan.program_config().is_some_and(|recorded| recorded.file == cluster.file) {
             project::require_project(capsule).map_err(|error| CliError::in_file(path, error))?;
         }
         project::require_external_values(&Capsule { plan: case.plan.clone(), ..capsule.clone() })
             .map_err(|error| CliError::in_file(path, error))?;
         require_installed(cluster)?;
     }
-    if let Some(difference) = project::describe_file_changes(capsule, case.plan.cluster.as_ref()) {
+    if let Some(difference) = project::describe_file_changes(capsule, case.program_config()) {
         warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
     }
 

@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::formats::{self, Format};
-use netsplit_config::ProgramCluster;
 use netsplit_core::capsule::{LOG_FILE, RUN_FILES};
 use netsplit_core::output_dir::{self, Claim};
 use netsplit_core::pipeline::Trial;
 use netsplit_core::recording::Recording;
-use netsplit_diagnosis::debug_options::DebugOptions;
+use netsplit_programs::diagnosis::debug_options::DebugOptions;
 
 use crate::cli::{CliError, Result, prepare_output_dir, write_error};
 
@@ -49,7 +48,7 @@ impl OutDir {
     pub(super) fn write_run(&self, trial: &Trial, redis_version: Option<&str>) -> Result<()> {
         let files = trial.files(&self.path, redis_version, None).map_err(|error| write_error(&self.path, &error))?;
         files.iter().try_for_each(|(name, bytes)| self.write_file(name, bytes))?;
-        trial.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+        trial.case.deployment.approve_replays();
         Ok(())
     }
 
@@ -59,7 +58,7 @@ impl OutDir {
         formats::write(Format::Jsonl, &recording.history, &mut history)
             .map_err(|error| write_error(&self.path, &error))?;
         self.write_file(HISTORY_FILE, &history)?;
-        self.write_file(LOG_FILE, recording.log_with_crashes().as_bytes())
+        self.write_file(LOG_FILE, netsplit_programs::project::log_with_crashes(recording).as_bytes())
     }
 
     pub(super) fn write_file(&self, name: &str, bytes: &[u8]) -> Result<()> {

@@ -11,8 +11,8 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
 use netsplit_core::regressions::recorded_signature;
-use netsplit_diagnosis::debug_options::GdbOptions;
-use netsplit_diagnosis::violation_time::{EarlierEvent, ViolationTime};
+use netsplit_programs::diagnosis::debug_options::GdbOptions;
+use netsplit_programs::diagnosis::violation_time::{EarlierEvent, ViolationTime};
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::failure::FailureStatus;

@@ -2,7 +2,8 @@
 
 use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
-use netsplit_diagnosis::checks::goals::{Goals, describe_miss, describe_unreached_marks};
+use netsplit_programs::config_types::ProgramConfig;
+use netsplit_programs::diagnosis::checks::goals::{Goals, describe_miss, describe_unreached_marks};
 
 use super::FinishedRun;
 use crate::cli::output::{is_verbose, print_info, warn};
@@ -41,7 +42,7 @@ pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64, requi
     let mut goals = Goals::default();
     finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.notes.goals));
     let missed_goals = goals.missed();
-    if finished_runs.iter().all(|run| run.case.cluster.is_none()) && !missed_goals.is_empty() {
+    if finished_runs.iter().all(|run| run.case.program_config().is_none()) && !missed_goals.is_empty() {
         let marks = describe_unreached_marks(&missed_goals);
         if require_coverage {
             warn(&format!("--require-coverage was not met: {marks}"));

@@ -6,9 +6,9 @@ use netsplit_core::judge::Overall;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
+use netsplit_core::report::formatting::{format_duration, format_list};
+use netsplit_core::report::{assessment_text, format_count};
 use netsplit_nemesis::Fault;
-use netsplit_report::formatting::{format_duration, format_list};
-use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
 use super::seed_output::describe_failure;

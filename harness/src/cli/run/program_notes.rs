@@ -7,10 +7,10 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::shrink::Size;
 use netsplit_core::text::format_count;
-use netsplit_diagnosis::activity::Activity;
-use netsplit_diagnosis::checks::describe;
-use netsplit_diagnosis::checks::goals::Goals;
-use netsplit_diagnosis::{guesses, recovery, server_errors};
+use netsplit_programs::diagnosis::activity::Activity;
+use netsplit_programs::diagnosis::checks::describe;
+use netsplit_programs::diagnosis::checks::goals::Goals;
+use netsplit_programs::diagnosis::{guesses, recovery, server_errors};
 
 use super::seed_output::describe_seed_settings;
 use crate::cli::config::PlanSource;

@@ -12,13 +12,13 @@ use netsplit_core::judge::{Overall, Results};
 use netsplit_core::optional_step;
 use netsplit_core::pipeline::{self, RunError, SavedTrial, Trial};
 use netsplit_core::plan::case::Case;
+use netsplit_core::report::Report;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
 use super::seed_error::{SeedError, handle_unfinished};
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::{CliError, Result, write_error};
-use netsplit_report::Report;
 
 /// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
 /// needed to regenerate the rest.

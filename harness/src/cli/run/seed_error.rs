@@ -4,7 +4,7 @@ use std::path::Path;
 
 use netsplit_core::capsule;
 use netsplit_core::simulate::{ProgramError, SimulationError, UnfinishedRun};
-use netsplit_input::untrusted::escape_for_terminal;
+use netsplit_core::untrusted::escape_for_terminal;
 
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::write_error;

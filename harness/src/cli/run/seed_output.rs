@@ -4,10 +4,11 @@ use netsplit_core::judge::{Overall, Signature, total_operations};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, to_millis};
 use netsplit_core::recording::log;
-use netsplit_input::untrusted::sanitize;
+use netsplit_core::report::formatting::format_duration;
+use netsplit_core::report::{assessment_text, format_count};
+use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::hooks::THRESHOLDS;
-use netsplit_report::formatting::format_duration;
-use netsplit_report::{assessment_text, format_count};
+use netsplit_programs::config_types::ProgramConfig;
 use serde_json::json;
 
 use super::FinishedRun;
@@ -81,14 +82,14 @@ fn print_text(run: &FinishedRun, layout: Layout) {
         None => assessment_text::guarantees(&run.assessment),
     };
     let inputs = match layout {
-        Layout::VariedRange if case.cluster.is_none() => format_scenario(case) + &format_size(case),
+        Layout::VariedRange if case.program_config().is_none() => format_scenario(case) + &format_size(case),
         Layout::VariedRange => format_scenario(case),
         _ => format_activity(run),
     };
     let mut lines = vec![format!("{subject} · {inputs}")];
 
     // The runs of real programs differ in more than their seeds, and take long enough to be read one by one.
-    if is_verbose() || case.cluster.is_some() {
+    if is_verbose() || case.program_config().is_some() {
         lines.extend((layout == Layout::VariedRange).then(|| format_activity(run)));
         lines.extend_from_slice(&run.notes.details);
         lines.extend(describe_failure(run));

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_runtime::system::System;
 
 use crate::serve::layout::Layout;

@@ -59,7 +59,7 @@ const REPEATED_SEED_COUNT: usize = 3;
 /// assert!(failure.folder.join("capsule.json").is_file());
 /// ```
 pub fn test(system: &'static System) -> Exploration {
-    let registry = Registry::new(std::slice::from_ref(system));
+    let registry = with_programs(Registry::new(std::slice::from_ref(system)));
     let workload = registry.first_supported_workload(system).map(|workload| workload.name.to_owned());
     Exploration {
         config: Config { system: system.name.into(), workload: workload.unwrap_or_default(), ..Config::default() },
@@ -103,7 +103,7 @@ impl Exploration {
 
     /// Takes the nemeses, and the parameters of the system, from `registry`.
     pub fn registry(mut self, registry: Registry) -> Exploration {
-        let mut registry = registry.with_only_system(self.registry.systems()[0]);
+        let mut registry = with_programs(registry).with_only_system(self.registry.systems()[0]);
         self.search_registry = self.search_registry.map(|_| registry.clone());
         if let Ok(workload) = self.registry.workload(&self.config.workload) {
             registry = registry.with_only_workload(workload);
@@ -485,4 +485,11 @@ impl ExplorationResult {
         }
         self.found.is_some()
     }
+}
+
+/// Lets `registry` read the capsules of real programs, which may be among the regression tests of a project.
+fn with_programs(registry: Registry) -> Registry {
+    #[cfg(feature = "programs")]
+    let registry = netsplit_programs::ProgramRegistry::with_programs(&registry);
+    registry
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use netsplit_core::config::application::Application;
+use netsplit_programs::config_types::application::Application;
 use serde_json::{Value, json};
 
 use super::{load_config, names_expected_by_serde, parse_toml, schema, to_json, toml_examples};

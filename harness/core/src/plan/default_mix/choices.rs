@@ -23,7 +23,6 @@ use super::size::{example_duration, example_nodes};
 use super::workloads::WorkloadTurn;
 use super::{default_duration, default_load};
 use crate::plan::Config;
-use crate::plan::faults::planner;
 use crate::registry::Registry;
 
 /// The settings that a command gives. The seed chooses the others.
@@ -104,7 +103,7 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
         nemesis = format!("{nemesis},{}", COMMAND.name);
     }
 
-    let nemesis = planner(registry).default_nemeses(registry, system, seed, turn.visit_index, nemesis);
+    let nemesis = registry.deployment().default_nemeses(system, seed, turn.visit_index, nemesis);
     let nemesis = given.nemesis.clone().unwrap_or(nemesis);
 
     // The load varies for every Rust system, but the size varies only for the examples.

@@ -21,10 +21,8 @@ use netsplit_nemesis::partition::PARTITION;
 use netsplit_nemesis::swarm::SWARM;
 use netsplit_runtime::system::{Offer, System};
 
-use crate::config::drills;
 use crate::hooks::Hooks;
 use crate::plan::Config;
-use crate::plan::faults::planner;
 use crate::registry::Registry;
 #[doc(hidden)]
 pub use choices::{Given, choose_config};
@@ -54,17 +52,6 @@ pub fn choose_workload_and_nemeses(
     (config.workload, config.nemesis)
 }
 
-/// Returns whether the default faults are the scenarios of the `application` nemesis.
-pub fn uses_application_faults(registry: &Registry) -> bool {
-    registry.deployment().application().topology.is_some()
-}
-
-/// Returns whether `nemesis` uses the seed as an index into its own list of scenarios, instead of drawing random faults.
-#[doc(hidden)]
-pub fn enumerates_scenarios(nemesis: &str) -> bool {
-    nemesis == APPLICATION.name || drills::find(nemesis).is_some()
-}
-
 /// The load that suits one scenario.
 #[doc(hidden)]
 pub struct ScenarioLoad {
@@ -78,12 +65,12 @@ pub struct ScenarioLoad {
 
 /// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
 pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
-    planner(registry).default_load(registry, system, seed, nemeses).duration
+    registry.deployment().default_load(registry, system, seed, nemeses).duration
 }
 
 /// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
 pub fn default_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> (usize, u32) {
-    let load = planner(registry).default_load(registry, system, seed, nemeses);
+    let load = registry.deployment().default_load(registry, system, seed, nemeses);
     (load.clients, load.rate)
 }
 
@@ -117,7 +104,7 @@ fn rust_campaign_nemeses(system: &System, hooks: &Hooks) -> Vec<String> {
 
 /// Returns the default nemeses of a campaign for `system` in `registry`.
 pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<String> {
-    if uses_application_faults(registry) {
+    if registry.deployment().uses_application_faults() {
         return vec![APPLICATION.name.to_owned()];
     }
 

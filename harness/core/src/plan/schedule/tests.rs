@@ -192,7 +192,7 @@ proptest! {
     #[test]
     fn generated_schedules_round_trip(seed in any::<u64>()) {
         // Use only every second nemesis, because all names together would exceed the length limit of a plan.
-        let rust_nodes = crate::deployment::Deployment(None).node_kind();
+        let rust_nodes = Box::new(crate::deployment::RustNodes) as Box<dyn crate::deployment::NodeKind>;
         let is_supported = |family: &&str| rust_nodes.unsupported_reason(family).is_none();
         let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.families.iter().all(is_supported));
         let rust_node_nemeses = rust_node_nemeses.filter(|nemesis| nemesis.name != netsplit_nemesis::application::APPLICATION.name);

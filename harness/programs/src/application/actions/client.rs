@@ -11,7 +11,6 @@ use std::time::Duration;
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
 use netsplit_core::deployment::ClientRun;
-use netsplit_diagnosis::records::checks::{Assumption, Subject, record_guess};
 use netsplit_runtime::net::call::CallError::{self, Lost, NotSent, Refused};
 use netsplit_runtime::net::{Net, message_log};
 use netsplit_workloads::{Client, Invocation, Op};
@@ -25,6 +24,7 @@ use super::random_values::select;
 use super::run_state::{RunState, SETUP_CLIENT, Session};
 use super::step::Step;
 use crate::config_types::{ActionRecord, CLIENT_SETUP, MAX_RETRY_DELAY, PlannedAction, ProgramCluster, SETUP};
+use crate::diagnosis::records::checks::{Assumption, Subject, record_guess};
 use crate::exec;
 use crate::requests::{RenderError, Sender, ServiceClient, Task, Values, excerpt, to_plain_text};
 

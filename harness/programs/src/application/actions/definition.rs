@@ -16,11 +16,12 @@ use serde_json::Value as Json;
 use super::login::{find_login_pages, role_of, setups};
 use super::random_values::NamedValue;
 use super::step::Step;
-use crate::config_types::{Action, Application, CLIENT_SETUP, PlannedAction, ProgramCluster, SETUP};
+use crate::config_types::{
+    Action, Application, CLIENT_SETUP, PlannedAction, ProgramCluster, SETUP, ValidationError, new_error,
+};
 use crate::requests::template::{Placeholder, Source, Template, TemplateParser, is_valid_name};
 use crate::requests::{IntegerRange, KeyError, LoginPages, ServiceDirectory, Values};
 use crate::suggestions::did_you_mean;
-use crate::view::{ClusterView, ValidationError, new_error};
 
 /// The placeholders that need no definition. `index` exists only in `[setup]`.
 pub(crate) const BUILT_IN_VALUES: [&str; 4] = ["unique", "uuid", "client", "index"];
@@ -137,8 +138,7 @@ fn check_top_level(cluster: &ProgramCluster) -> Result<(), ValidationError> {
     let Application { actions, values, setup, client_setup, .. } = &cluster.application;
     let dependent_keys =
         [(SETUP, setup.is_some()), (CLIENT_SETUP, client_setup.is_some()), ("values", !values.is_empty())];
-    let has_requests =
-        cluster.application.has_user_requests() || ClusterView(cluster).request_tables().next().is_some();
+    let has_requests = cluster.application.has_user_requests() || cluster.request_tables().next().is_some();
     if !has_requests && !cluster.application.has_checks() {
         return dependent_keys.iter().find(|(_, is_set)| *is_set).map_or(Ok(()), |(key, _)| {
             Err(new_error(key, format!("`[{key}]` has no effect without actions; add an `[actions.NAME]` table")))

@@ -35,9 +35,8 @@ pub(crate) use definition::{BUILT_IN_VALUES, exported_names, shared_value_names}
 pub(crate) use generate::{clients_and_rate, generate_phases, generate_scripts, update_values};
 pub(crate) use login::Login;
 
-use crate::config_types::{ACTIONS_WORKLOAD, Action, Port, ProgramCluster, split_url};
+use crate::config_types::{ACTIONS_WORKLOAD, Action, Port, ProgramCluster, ValidationError, split_url};
 use crate::placeholder_client::PLACEHOLDER_WORKLOAD;
-use crate::view::ValidationError;
 
 /// The default of `request_timeout` for actions and links. A web request often makes several calls in sequence.
 const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::application::actions::Action;
 use netsplit_core::deployment::ClientRun;
 use netsplit_core::recording::action_record::PlannedAction;
 use netsplit_runtime::net::call::CallError;
@@ -14,6 +13,7 @@ use super::outcome::{Effect, Handling, OutcomeRules, Reply};
 use super::run_state::RunState;
 use super::*;
 use crate::config::parse;
+use crate::config_types::application::actions::Action;
 use crate::requests::protocol::sql::QueryResult;
 use crate::requests::redirects::LoginPages;
 use crate::requests::{CookieJar, HttpResponse, Response, Values};

@@ -3,12 +3,12 @@
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_diagnosis::records::checks::{CheckKind, Mismatch, Sample};
 use serde_json::{Number, Value as Json};
 
 use super::rows::{Rows, Shape, pairs_to_object};
 use super::typed::{canonical, canonical_id, unpack};
 use crate::config_types::{Check, Condition};
+use crate::diagnosis::records::checks::{CheckKind, Mismatch, Sample};
 use crate::requests::{excerpt, excerpt_with_ellipsis, one_or_many, to_plain_text};
 
 /// The maximum number of values by which a row is identified.

@@ -10,13 +10,14 @@ use netsplit_checker::History;
 use netsplit_core::plan::case::Case;
 use netsplit_core::simulate::RunState;
 use netsplit_core::simulate::shared_history::SharedHistory;
-use netsplit_diagnosis::records::checks::CHECKS_HOST;
-use netsplit_diagnosis::recovery::data_loss;
 use netsplit_runtime::net::Net;
 use tokio::time::sleep;
 use turmoil::Sim;
 
 use super::run_checks;
+use crate::config_types::ProgramConfig;
+use crate::diagnosis::records::checks::CHECKS_HOST;
+use crate::diagnosis::recovery::data_loss;
 
 /// The interval at which the clients and the checks test whether the other side has finished.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -95,7 +96,7 @@ impl CheckContext {
 
 /// Starts the checks of a run. Does nothing if the config has no checks.
 pub fn start(sim: &mut Sim<'_>, state: &RunState, progress: CheckProgress) {
-    if !state.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.has_checks()) {
+    if !state.case.program_config().is_some_and(|cluster| cluster.application.has_checks()) {
         return;
     }
 

@@ -3,10 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_diagnosis::checks::describe::code;
-use netsplit_diagnosis::guesses;
-use netsplit_diagnosis::records::checks::{Assumption, Inconclusive};
-
 use super::context::CheckContext;
 use super::deletes::{Deleters, is_write};
 use super::ids::IdLedger;
@@ -15,6 +11,9 @@ use super::page_limit::{PageLimit, Suspicion};
 use super::query::Reply;
 use super::session::Session;
 use crate::config_types::{Action, Application, Check, Condition, PlannedAction};
+use crate::diagnosis::checks::describe::code;
+use crate::diagnosis::guesses;
+use crate::diagnosis::records::checks::{Assumption, Inconclusive};
 
 /// The state that shows whether a different guess would have changed the result of a rule.
 pub(super) struct Doubts {

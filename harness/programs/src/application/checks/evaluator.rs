@@ -5,12 +5,6 @@ use std::sync::Arc;
 
 use futures::future::LocalBoxFuture;
 use netsplit_checker::History;
-use netsplit_core::config::application::checks::Condition::{
-    Contains, Equals, InRange, SameAs, SomeRows, Succeeds, Unique,
-};
-use netsplit_diagnosis::records::checks::{
-    Assumption, CheckKind, Inconclusive, Mismatch, Observation, Subject, forget_guesses, record_guess,
-};
 use netsplit_runtime::net::contents::hash_bytes;
 use serde_json::Value as Json;
 use tokio::sync::Mutex;
@@ -31,6 +25,12 @@ use super::tally::{Next, Tally};
 use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, Result, View, keys, nulls};
 use crate::application::actions::Login;
 use crate::config_types::Check;
+use crate::config_types::application::checks::Condition::{
+    Contains, Equals, InRange, SameAs, SomeRows, Succeeds, Unique,
+};
+use crate::diagnosis::records::checks::{
+    Assumption, CheckKind, Inconclusive, Mismatch, Observation, Subject, forget_guesses, record_guess,
+};
 use crate::exec::ExecOutput;
 use crate::requests::{KeyError, ServiceClient, ServiceDirectory, excerpt, to_plain_text};
 

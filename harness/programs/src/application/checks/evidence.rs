@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_diagnosis::checks::describe::code;
-use netsplit_diagnosis::records::checks::Inconclusive;
 use serde_json::Value as Json;
 
 use super::no_data;
 use super::rows::{Presence, Rows, Shape};
 use crate::config_types::{Check, Condition, Keys};
+use crate::diagnosis::checks::describe::code;
+use crate::diagnosis::records::checks::Inconclusive;
 
 /// What one result proves about a rule. A later variant replaces an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

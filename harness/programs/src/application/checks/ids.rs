@@ -11,13 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netsplit_checker::{History, Kind};
-use netsplit_diagnosis::checks::describe::code;
-use netsplit_diagnosis::records::checks::{Assumption, Inconclusive, Mismatch, Sample};
 
 use super::deletes::{Aim, Deleters};
 use super::no_data;
 use super::typed::canonical_id;
 use crate::config_types::ActionRecord;
+use crate::diagnosis::checks::describe::code;
+use crate::diagnosis::records::checks::{Assumption, Inconclusive, Mismatch, Sample};
 
 /// The minimum number of missing IDs that suggests a mistake in the query, if no ID at all is found.
 const MIN_MISSING_FOR_HINT: usize = 3;

@@ -37,12 +37,12 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use netsplit_diagnosis::records::checks::{Inconclusive, Mismatch, Observation};
 use netsplit_runtime::system::Level;
 use tokio::sync::Mutex;
 use toml::de::DeTable;
 
-use crate::config_types::{DELAYED_WORK_TIME, ProgramCluster};
+use crate::config_types::{DELAYED_WORK_TIME, ProgramCluster, ProgramConfig};
+use crate::diagnosis::records::checks::{Inconclusive, Mismatch, Observation};
 use crate::requests::{Sender, ServiceClient, ServiceDirectory};
 use context::CheckContext;
 pub(crate) use deletes::looks_like_deletion;
@@ -164,7 +164,7 @@ pub(crate) fn convergence_time(cluster: &ProgramCluster, level: Level) -> Option
 /// Evaluates the checks of a run until they are decided. Returns an error if a check is misconfigured.
 async fn run_checks(context: CheckContext) -> Result<(), String> {
     let plan = &context.case.plan;
-    let Some(cluster) = &plan.cluster else { return Ok(()) };
+    let Some(cluster) = plan.program_config() else { return Ok(()) };
     let directory = ServiceDirectory::new(cluster, &plan.nodes);
     let clients: Vec<_> =
         (0..MAX_CLIENTS).map(|_| Mutex::new(ServiceClient::new(context.net.clone(), Sender::Action))).collect();

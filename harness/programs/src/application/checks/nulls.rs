@@ -1,12 +1,12 @@
 //! Decides what a null or missing value means to a condition on numbers.
 
-use netsplit_diagnosis::records::checks::{Assumption, CheckKind};
 use serde_json::Value as Json;
 
 use super::conditions::values;
 use super::rows::{Content, Presence, Rows};
 use super::typed::canonical;
 use crate::config_types::Condition;
+use crate::diagnosis::records::checks::{Assumption, CheckKind};
 
 /// Returns the guess that is needed to apply `condition` to `rows`, or an error if they hold something other than a number.
 ///

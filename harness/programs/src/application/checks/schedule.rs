@@ -15,14 +15,14 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use netsplit_diagnosis::checks::describe::code;
-use netsplit_diagnosis::records::checks::{
-    CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
-};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{ErrorKind, Evaluate, EvaluationError, Outcome, View, bare_observation, no_data};
 use crate::config_types::{Check, MAX_SETTLE_EXTENSION};
+use crate::diagnosis::checks::describe::code;
+use crate::diagnosis::records::checks::{
+    CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
+};
 
 /// The delay before the `eventually` checks that hold are evaluated again.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(5);

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
-use netsplit_diagnosis::records::checks::Assumption;
 use netsplit_runtime::net::call::CallError::{Lost, NotSent, Refused};
 use tokio::sync::Mutex;
 use tokio::time::sleep;
@@ -16,6 +15,7 @@ use super::query::{KEY_PLACEHOLDER, Reply, Status};
 use super::rows::Content;
 use super::{ErrorKind, EvaluationError, Result};
 use crate::application::actions::Login;
+use crate::diagnosis::records::checks::Assumption;
 use crate::exec::{self, ExecError};
 use crate::requests::command::CommandTemplate;
 use crate::requests::{

@@ -3,9 +3,8 @@
 //! One key on one replica can break a rule, or satisfy a `sometimes` condition. A rule holds only if every key was
 //! evaluated on every replica.
 
-use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
-
 use super::{ErrorKind, Evaluation, EvaluationError, Outcome, bare_observation};
+use crate::diagnosis::records::checks::{CheckKind, Mismatch};
 
 /// The results so far.
 pub(super) struct Tally {
@@ -62,9 +61,8 @@ impl Tally {
 
 #[cfg(test)]
 mod tests {
-    use netsplit_diagnosis::records::checks::Observation;
-
     use super::*;
+    use crate::diagnosis::records::checks::Observation;
 
     fn no_rows() -> Box<Observation> {
         Box::new(bare_observation(String::new(), Mismatch::NoRows))

@@ -6,16 +6,15 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_diagnosis::checks::{anomaly_name, checker_name};
-use netsplit_diagnosis::records::checks::CheckKind;
 use serde_json::Value as Json;
 
 use super::sources::Sources;
 use crate::application::actions;
-use crate::config_types::{Check, Condition};
+use crate::config_types::{Check, Condition, ProgramCluster, ValidationError, new_error};
+use crate::diagnosis::checks::{anomaly_name, checker_name};
+use crate::diagnosis::records::checks::CheckKind;
 use crate::requests::ServiceDirectory;
 use crate::suggestions::unknown_name_message;
-use crate::view::{ClusterView, ValidationError, new_error};
 
 /// The maximum number of checks in a config.
 const MAX_CHECKS: usize = 200;
@@ -31,7 +30,7 @@ const MAX_PERIOD: Duration = Duration::from_hours(24);
 const CONDITION_KEYS: &str =
     "`no_rows`, `some_rows`, `equals`, `at_least`, `at_most`, `unique`, `same_as` or `contains`";
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the first mistake in a check.
     pub(crate) fn find_check_error(&self) -> Option<ValidationError> {
         let directory = self.application.has_checks().then(|| ServiceDirectory::new(self, &self.all_nodes()))?;

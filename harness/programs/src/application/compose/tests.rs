@@ -1,9 +1,8 @@
 //! Tests the conversion of Compose projects to services.
 
-#[cfg(unix)]
-use netsplit_core::config::application::service::{RestartPolicy, StartCondition};
-
 use super::*;
+#[cfg(unix)]
+use crate::config_types::application::service::{RestartPolicy, StartCondition};
 
 /// Loads the config `compose = "compose.yaml"` followed by `settings`, in a directory with `files`.
 fn try_load(settings: &str, files: &[(&str, &str)]) -> Result<ComposeServices, Diagnostic> {
@@ -83,7 +82,7 @@ fn an_override_replaces_the_command_and_runs_in_the_project() {
 #[cfg(target_os = "linux")]
 #[test]
 fn only_an_alpine_script_with_extensions_gets_another_shell() {
-    let has_bash = netsplit_core::config::find_installed_program("bash").is_some();
+    let has_bash = crate::config_types::find_installed_program("bash").is_some();
     for (image, script, expected) in
         [("alpine", "set -o pipefail", has_bash), ("alpine", "set -e", false), ("debian", "set -o pipefail", false)]
     {

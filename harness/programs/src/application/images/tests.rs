@@ -1,9 +1,8 @@
 use std::path::Path;
 
-use netsplit_core::config::application::service::{Port, Service};
-
 use super::installed::find_version;
 use super::{ImageError, Reference, apply};
+use crate::config_types::application::service::{Port, Service};
 
 fn words(text: &str) -> Vec<String> {
     text.split('|').filter(|word| !word.is_empty()).map(str::to_owned).collect()

@@ -3,10 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use crate::application::images;
-use crate::config_types::{Mounts, NodeProgram, Service};
-use crate::view::ClusterView;
+use crate::config_types::{Mounts, NodeProgram, ProgramCluster, Service};
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the commands and the environment of a service. The simulation creates the service's files itself,
     /// because they are not confined to the node's directory.
     pub(crate) fn service_program(&self, service: &Service, mounts: &Mounts) -> NodeProgram {

@@ -7,8 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::config_types::{Mounts, Service, find_installed_program};
-use crate::view::ClusterView;
+use crate::config_types::{Mounts, ProgramCluster, Service, find_installed_program};
 
 /// The directories that end every `PATH`.
 const SYSTEM_DIRS: [&str; 6] = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
@@ -22,7 +21,7 @@ pub(crate) const PACKAGE_BIN_DIRS: [&str; 4] = ["node_modules/.bin", ".venv/bin"
 /// The maximum number of words in commands that are looked up as programs.
 const MAX_WORDS: usize = 200;
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the `PATH` of a service. `image_dirs` are the directories of the programs that replace its image.
     pub(super) fn service_search_path(&self, service: &Service, image_dirs: Vec<PathBuf>, mounts: &Mounts) -> String {
         let own_dirs = service.environment.get("PATH").into_iter().flat_map(|path| path.split(':')).map(PathBuf::from);
@@ -95,10 +94,10 @@ fn program_names<'w>(words: impl Iterator<Item = &'w str>) -> impl Iterator<Item
 
 #[cfg(test)]
 mod tests {
-    use netsplit_core::config::ProgramCluster;
     use serde_json::json;
 
     use super::*;
+    use crate::config_types::ProgramCluster;
 
     #[test]
     fn the_nearest_package_comes_first() {
@@ -111,7 +110,7 @@ mod tests {
         let service =
             json!({ "mounts": { "/app": "apps/vote" }, "working_dir": "/app/src", "environment": { "PATH": "/own" } });
         let service: Service = serde_json::from_value(service).unwrap();
-        let path = ClusterView(&cluster).service_search_path(&service, Vec::new(), &cluster.mounts());
+        let path = cluster.service_search_path(&service, Vec::new(), &cluster.mounts());
         let position = |suffix: &str| path.split(':').position(|dir| Path::new(dir).ends_with(suffix));
         assert_eq!(
             (position("own"), position("vote/.venv/bin"), position("other/.venv/bin")),

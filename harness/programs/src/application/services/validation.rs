@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_nemesis::CLIENTS;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 
-use crate::config_types::{MAX_NODES, Service, StartCondition};
-use crate::view::{ClusterView, ValidationError, new_error};
+use crate::config_types::{MAX_NODES, ProgramCluster, Service, StartCondition, ValidationError, new_error};
 
 /// The maximum length of a service name. With a replica's number, the name still fits into a DNS label.
 const MAX_NAME_BYTES: usize = 59;
@@ -23,7 +22,7 @@ const MAX_FIXED_ADDRESSES: usize = 200;
 /// The names that have a special meaning in fault schedules or in `/etc/hosts`.
 const RESERVED_NAMES: [&str; 6] = [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER, "localhost"];
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the first error in the services of the application.
     pub(crate) fn find_service_error(&self) -> Option<ValidationError> {
         let services = &self.application.services;
@@ -164,10 +163,9 @@ fn find_dependency_cycle(services: &BTreeMap<String, Service>) -> Option<String>
 
 #[cfg(test)]
 mod tests {
-    use netsplit_core::config::ProgramCluster;
     use serde_json::{Value, json};
 
-    use super::*;
+    use crate::config_types::ProgramCluster;
 
     fn error_for(mut services: Value) -> Option<String> {
         for service in services.as_object_mut().unwrap().values_mut() {
@@ -175,7 +173,7 @@ mod tests {
         }
         let config = json!({ "command": "compose", "nodes": 0, "application": { "services": services } });
         let cluster: ProgramCluster = serde_json::from_value(config).unwrap();
-        ClusterView(&cluster).find_service_error().map(|error| error.reason)
+        cluster.find_service_error().map(|error| error.reason)
     }
 
     #[test]

@@ -11,9 +11,6 @@ mod tests;
 
 use std::time::Duration;
 
-use netsplit_core::config::application::test_commands::{
-    TEST_COMMANDS_WORKLOAD, TestCommand, TestCommandKind as Kind, TestCommands,
-};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::op::generate_scripts;
@@ -21,9 +18,11 @@ use netsplit_workloads::{Op, PlannedOp, Script, Workload, WorkloadShape};
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 
-use crate::config_types::RecoverySettings;
+use crate::config_types::application::test_commands::{
+    TEST_COMMANDS_WORKLOAD, TestCommand, TestCommandKind as Kind, TestCommands,
+};
+use crate::config_types::{ProgramCluster, RecoverySettings, ValidationError, new_error};
 use crate::placeholder_client::PLACEHOLDER_WORKLOAD;
-use crate::view::{ClusterView, ValidationError, new_error};
 pub(crate) use discovery::discover;
 
 /// The maximum number of test commands in a config.
@@ -32,7 +31,7 @@ const MAX_COMMANDS: usize = 1000;
 const MAX_RATE: u32 = 1000;
 const MAX_TIMEOUT: Duration = Duration::from_hours(1);
 
-/// The workload. Its operations depend on the config, so [`ClusterView::generate_test_commands`] generates them.
+/// The workload. Its operations depend on the config, so [`ProgramCluster::generate_test_commands`] generates them.
 pub(crate) static WORKLOAD: Workload = Workload {
     name: TEST_COMMANDS_WORKLOAD,
     about: "run the Antithesis test commands in the config's `[test_commands]` directory",
@@ -40,7 +39,7 @@ pub(crate) static WORKLOAD: Workload = Workload {
     ..PLACEHOLDER_WORKLOAD
 };
 
-impl ClusterView<'_> {
+impl ProgramCluster {
     /// Returns the first mistake in the keys for assertions and test commands.
     pub(crate) fn find_test_command_error(&self) -> Option<ValidationError> {
         let application = &self.application;

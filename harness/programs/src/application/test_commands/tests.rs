@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use netsplit_core::config::ProgramCluster;
 use serde_json::json;
 
 use super::*;
 use crate::config;
+use crate::config_types::ProgramCluster;
 
 const CONFIG: &str = "command = 'server'\n[test_commands]\ndirectory = 'test'\n";
 
@@ -100,7 +100,7 @@ fn a_run_uses_one_template_and_a_singleton_is_its_only_driver() {
     let shape = WorkloadShape { nodes: vec!["n1".into()], clients: 3, length: Duration::from_secs(30), rate: 70 };
     let mut combinations = BTreeSet::new();
     for seed in 0..40 {
-        let scripts = ClusterView(&cluster).generate_test_commands(seed, &shape);
+        let scripts = cluster.generate_test_commands(seed, &shape);
         let names: Vec<&str> = scripts.iter().flatten().map(|planned_op| &*planned_op.op.f).collect();
         assert!(names.len() <= 61 && names.iter().filter(|name| name.starts_with("singleton")).count() <= 1);
         let letters: BTreeSet<char> = names.iter().filter_map(|name| name.chars().last()).collect();

@@ -19,7 +19,6 @@ mod timeline;
 
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::plan::to_millis;
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::interleave::INTERLEAVE;
@@ -29,6 +28,7 @@ use netsplit_runtime::system::System;
 
 use super::call_faults::call_schedule;
 use super::program_faults::{command_schedule, upgrade_schedule};
+use crate::config_types::{ProgramCluster, ProgramConfig};
 use catalog::{FaultScenario, count_call_rounds, list_scenarios};
 use services::ServiceGraph;
 use timeline::Timeline;
@@ -160,11 +160,14 @@ impl SeedScenario {
                 // The last third of the load shows whether the application has recovered.
                 let phase = Phase { length: length * 2 / 3, calm_permille: 1000 };
                 let rng = &mut labeled_rng(self.seed, "scenario");
-                registry.cluster().and_then(|config| generate(rng, phase, config, &cluster.nodes)).unwrap_or_default()
+                registry
+                    .program_config()
+                    .and_then(|config| generate(rng, phase, config, &cluster.nodes))
+                    .unwrap_or_default()
             }
             _ => steps.iter().map(fit_step).collect(),
         };
-        if let Some(config) = registry.cluster() {
+        if let Some(config) = registry.program_config() {
             keep_bytecode_caches_whole(&mut schedule, config);
         }
         schedule.retain(|step| registry.systems().iter().all(|system| is_tolerated(system, step.fault.family())));

@@ -1,7 +1,6 @@
 //! The services and links of an application, in the form that scenarios aim faults at.
 
-use netsplit_core::config::ProgramCluster;
-
+use crate::config_types::ProgramCluster;
 use crate::plan::targeting::Targeting;
 
 /// The nodes of one service.

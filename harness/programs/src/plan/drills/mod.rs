@@ -18,13 +18,14 @@ mod races;
 mod restarts;
 mod timeline;
 
-use netsplit_core::config::drills::{
-    BASICS, CLOCKS, DRILLS, Drill, LOST_REPLIES, OUTAGES, PARTIAL_WRITES, PARTITIONS, PING_PARTITIONS, PING_RACES,
-    PING_RESTARTS, RACES, RESTARTS, REWRITES,
-};
 use netsplit_core::plan::BadConfig;
 use netsplit_core::plan::case::Case;
 
+use crate::config_types::ProgramConfig;
+use crate::config_types::drills::{
+    BASICS, CLOCKS, DRILLS, Drill, LOST_REPLIES, OUTAGES, PARTIAL_WRITES, PARTITIONS, PING_PARTITIONS, PING_RACES,
+    PING_RESTARTS, RACES, RESTARTS, REWRITES,
+};
 use timeline::Timeline;
 
 /// Adds requests and faults to a timeline.
@@ -48,7 +49,8 @@ const PLANNERS: [(Drill, Planner); DRILLS.len()] = [
 /// Replaces the requests and faults of `case` if its nemesis is a drill. Fails if the drill does not fit the case.
 pub(crate) fn apply(case: Case) -> Result<Case, BadConfig> {
     let find_planner = |name: &str| PLANNERS.iter().find(|(drill, _)| drill.name == name);
-    let Some((drill, plan)) = case.nemesis.split(',').find_map(find_planner).filter(|_| case.registry.has_drills())
+    let Some((drill, plan)) =
+        case.nemesis.split(',').find_map(find_planner).filter(|_| case.application().api.is_some())
     else {
         return Ok(case);
     };

@@ -14,11 +14,11 @@ use super::framing::{BufferedConnection, MAX_ELEMENTS, WireError};
 use super::statements::may_commit_before_failing;
 use super::{mysql, postgres};
 use crate::config_types::Login;
+pub(crate) use crate::config_types::request::Dialect;
 use crate::requests::{
     AttemptError, AttemptResult, RequestPurpose, ResponseInterpreter, WriteEffect, to_plain_text,
     undecodable_response_error, unreadable_response_error,
 };
-pub(crate) use netsplit_core::config::request::Dialect;
 
 /// The results of one query, which may consist of several statements.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

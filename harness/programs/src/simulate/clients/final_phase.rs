@@ -1,4 +1,4 @@
-//! Waits for real programs to recover after the main phase, and records observations for [`netsplit_diagnosis::recovery`].
+//! Waits for real programs to recover after the main phase, and records observations for [`crate::diagnosis::recovery`].
 //!
 //! Idle simulated time is cheap, so the clients keep waiting as long as anything is outstanding. Every wait is bounded
 //! by simulated time or by a deterministic measure of work, never by real time.
@@ -7,21 +7,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::application::checks::context::CheckProgress;
 use futures::future::join_all;
 use netsplit_checker::History;
-use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::judge::run_checkers;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Plan, to_millis};
 use netsplit_core::simulate::clients::ClientTask;
 use netsplit_core::simulate::shared_history::SharedHistory;
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::recovery::attempts::{find_attempts, last_attempts};
-use netsplit_diagnosis::recovery::backlog::{Backlog, is_behind};
-use netsplit_diagnosis::recovery::events::RecoveryEvent;
-use netsplit_diagnosis::recovery::periods::healed_periods;
-use netsplit_diagnosis::recovery::retries::find_failed_actions;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::message_log::now;
 use netsplit_runtime::system::Level;
@@ -32,6 +25,14 @@ use tokio::time::{sleep, sleep_until};
 
 use super::retries::Retrier;
 use super::run_final_reads;
+use crate::application::checks::context::CheckProgress;
+use crate::config_types::ProgramPlan;
+use crate::config_types::application::recovery::RecoverySettings;
+use crate::diagnosis::recovery::attempts::{find_attempts, last_attempts};
+use crate::diagnosis::recovery::backlog::{Backlog, is_behind};
+use crate::diagnosis::recovery::events::RecoveryEvent;
+use crate::diagnosis::recovery::periods::healed_periods;
+use crate::diagnosis::recovery::retries::find_failed_actions;
 use crate::simulate::processes::{Programs, RecoveryWatch};
 
 /// The shortest and the longest pause between two rounds of final reads or probes.

@@ -7,7 +7,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::application::checks::context::CheckProgress;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, Plan};
 use netsplit_core::recording::action_record::ActionRecord;
@@ -18,6 +17,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 use turmoil::Sim;
 
 use super::clients::final_phase::{RecoveryPhase, is_crash_looping, reads_between_faults};
+use crate::application::checks::context::CheckProgress;
+use crate::config_types::ProgramPlan;
 use crate::simulate::hosts::ProgramHosts;
 use crate::simulate::tasks::spawn_task;
 use crate::simulate::test_commands::TestRun;

@@ -1,4 +1,4 @@
-//! Sends the failed actions of a run again, and records the ones that keep failing for [`netsplit_diagnosis::recovery`].
+//! Sends the failed actions of a run again, and records the ones that keep failing for [`crate::diagnosis::recovery`].
 //!
 //! A failed action may have taken effect, so a retry can apply it twice. The retries therefore run after the rules have
 //! been decided, and they are not operations in the history.
@@ -12,14 +12,14 @@ use netsplit_core::recording::action_record::ActionRecord;
 use netsplit_core::simulate::clients::{ClientTask, RETRY_DELAY};
 use netsplit_core::simulate::shared_history::SharedHistory;
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::records::checks::{Assumption, Subject, record_guess};
-use netsplit_diagnosis::recovery::events::{RecoveryEvent, Retry};
-use netsplit_diagnosis::recovery::retries::{FailedAction, RefusalMeaning, with_new_unique_values};
 use netsplit_runtime::net::message_log::now;
 use netsplit_workloads::Op;
 use tokio::time::sleep;
 
 use super::final_phase::{MAX_ERROR_CHARS, is_crash_looping};
+use crate::diagnosis::records::checks::{Assumption, Subject, record_guess};
+use crate::diagnosis::recovery::events::{RecoveryEvent, Retry};
+use crate::diagnosis::recovery::retries::{FailedAction, RefusalMeaning, with_new_unique_values};
 
 /// Sends failed actions through one client.
 pub(super) struct Retrier<'r> {

@@ -4,12 +4,12 @@
 use std::sync::{Arc, OnceLock};
 
 use netsplit_core::recording::log::Log;
-use netsplit_diagnosis::debug_options::CORES_DIR;
-use netsplit_diagnosis::records::crashes::{self, CoreDump, ProgramCrash};
 use netsplit_processes::{CoreContents, CoreFile, Engine};
 use netsplit_runtime::annotations::crashes::TemporaryDir;
 
 use super::Inspector;
+use crate::diagnosis::debug_options::CORES_DIR;
+use crate::diagnosis::records::crashes::{self, CoreDump, ProgramCrash};
 use crate::simulate::processes::{ProgramError, Programs};
 
 /// The number of frames in the error of a program that crashes during startup.

@@ -11,14 +11,14 @@ mod traces;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+pub use crate::diagnosis::debug_options::{
+    DebugError, DebugOptions, DebugOutput, GdbOptions, NODES_DIR, StopAction, TraceOptions,
+};
 use netsplit_core::notice;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::format_timestamp;
 use netsplit_core::simulate::RunState;
 use netsplit_core::simulate::shared_history::SharedHistory;
-pub use netsplit_diagnosis::debug_options::{
-    DebugError, DebugOptions, DebugOutput, GdbOptions, NODES_DIR, StopAction, TraceOptions,
-};
 use netsplit_runtime::node::disk::SimulatedDisk;
 
 use super::processes::Programs;

@@ -4,9 +4,8 @@ use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 
-use netsplit_diagnosis::debug_options::{CAPTURE_FILE, strace_file_name};
-
 use super::{DebugError, Inspector, NODES_DIR, capture};
+use crate::diagnosis::debug_options::{CAPTURE_FILE, strace_file_name};
 use crate::secrets::Secrets;
 use crate::simulate::processes::Programs;
 

@@ -5,8 +5,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::ProgramCluster;
-
+use crate::config_types::ProgramCluster;
 use crate::simulate::cache::{CacheEntry, CacheKey};
 
 /// Returns the stored result of observing `cluster`, if neither the config nor the programs have changed.

@@ -3,14 +3,14 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::calls::ObservedCall;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::NONE;
 
 use super::startup_probe::run_and_observe;
+use crate::config_types::ProgramCluster;
+use crate::config_types::application::calls::ObservedCall;
 
 /// The length of the observed main phase. It is long enough for the tasks that run every few seconds.
 const OBSERVATION_TIME: Duration = Duration::from_secs(7);

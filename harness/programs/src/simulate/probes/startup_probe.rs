@@ -8,11 +8,12 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use netsplit_core::config::application::calls::ObservedCall;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Plan, to_millis};
 use netsplit_core::simulate::{Recording, SimulationError, on_run_thread};
 
+use crate::config_types::application::calls::ObservedCall;
+use crate::config_types::{ProgramConfig, ProgramPlan};
 use crate::simulate::debug::DebugOptions;
 use crate::simulate::run::{Observations, Purpose, record};
 
@@ -53,7 +54,7 @@ pub(crate) fn start_with_margin(ready_at: Duration, now: Duration, plan: &Plan) 
         operation_count => SETUP_TIME + SETUP_TIME_PER_OPERATION * operation_count,
     };
     let request_timeout = plan.request_timeout();
-    let step_time = plan.cluster.as_ref().map(|cluster| cluster.application.setup_time(request_timeout));
+    let step_time = plan.program_config().map(|cluster| cluster.application.setup_time(request_timeout));
     let setup_time = setup_time.max(step_time.unwrap_or_default());
     let start = (ready_at + ready_at / 3 + FIXED_MARGIN).max(now) + setup_time;
     Duration::from_secs(start.as_secs() + 1).min(plan.main_phase().start)
@@ -68,7 +69,7 @@ impl MeasuredStartup {
         for time_ms in operation_times.chain([&mut plan.start_ms, &mut plan.length_ms]) {
             *time_ms = time_ms.saturating_sub(shift_ms);
         }
-        if let Some(cluster) = &mut plan.cluster {
+        if let Some(mut cluster) = plan.program_config().cloned() {
             cluster.start = self.start;
             cluster.application.measure_startup = false;
             for (name, service) in &mut cluster.application.services {
@@ -76,6 +77,7 @@ impl MeasuredStartup {
             }
             // These are the programs that have just run, so they were already approved.
             cluster.allow();
+            plan.set_program_config(cluster);
         }
         plan
     }

@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_core::config::{ProgramCluster, Timeout};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
@@ -13,6 +12,7 @@ use netsplit_nemesis::NONE;
 use netsplit_runtime::net::message_log::{MessageEvent, MessageLog};
 
 use super::startup_probe;
+use crate::config_types::{ProgramCluster, ProgramConfig, Timeout};
 
 /// The time for which the server is observed after it is ready. It covers three heartbeats at the slowest common rate.
 const OBSERVATION_TIME: Duration = Duration::from_secs(7);
@@ -32,12 +32,12 @@ const MAX_TIMERS: usize = 3;
 pub fn observe(registry: &Registry) -> Option<ProgramCluster> {
     let (case, recording, _) = startup_probe::run_and_observe(&idle_case(registry, OBSERVATION_TIME)?).ok()?;
     let timeouts = Some(infer_timeouts(&case, &recording).into_iter().map(Timeout).collect());
-    Some(ProgramCluster { timeouts, ..case.plan.cluster? })
+    Some(ProgramCluster { timeouts, ..case.program_config()?.clone() })
 }
 
 /// Like [`observe`], but only measures the startup time.
 pub fn measure_startup(registry: &Registry) -> Option<ProgramCluster> {
-    startup_probe::run_and_observe(&idle_case(registry, Duration::from_millis(100))?).ok()?.0.plan.cluster
+    startup_probe::run_and_observe(&idle_case(registry, Duration::from_millis(100))?).ok()?.0.program_config().cloned()
 }
 
 /// Returns the likely timeouts of the system in an idle run, in ascending order.

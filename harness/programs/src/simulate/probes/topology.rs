@@ -4,15 +4,15 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::config::application::recovery::RecoverySettings;
-use netsplit_core::config::application::topology::{ConfigKind, ServiceLink, Topology};
-use netsplit_core::config::{ProgramCluster, Timeout};
 use netsplit_runtime::net::message_log::{MessageEvent, MessageLog};
 
 use super::observation_cache;
 use super::observed_calls::light_load_case;
 use super::startup_probe::run_and_observe;
 use super::timeouts::most_frequent_timers;
+use crate::config_types::application::recovery::RecoverySettings;
+use crate::config_types::application::topology::{ConfigKind, ServiceLink, Topology};
+use crate::config_types::{ProgramCluster, ProgramConfig, Timeout};
 
 /// The longest timer that counts as the timeout of a request. Longer timers usually close idle connections.
 const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -46,7 +46,7 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     }
     let observation = light_load_case(cluster).and_then(|case| run_and_observe(&case).ok());
     let (measured_cluster, recording, calls) =
-        observation.map_or_default(|(case, recording, calls)| (case.plan.cluster, recording, calls));
+        observation.map_or_default(|(case, recording, calls)| (case.program_config().cloned(), recording, calls));
     let mut observed_cluster = measured_cluster.unwrap_or_else(|| cluster.clone());
     let mut links = find_links(&observed_cluster, &recording.record);
     let is_replicated = |link: &ServiceLink| link.caller == link.callee;

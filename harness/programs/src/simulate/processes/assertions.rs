@@ -3,17 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::program_output::sdk::{SdkAssertion, SdkParser, SdkRecord};
 use netsplit_core::notice;
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::records::checks::{
-    Assertion, CheckKind, CheckRecord, Inconclusive, record_assertion, record_check,
-};
 use netsplit_processes::{CAPTURE_DIRECTORY, CapturedWrite, Cluster};
 
 use super::engine::{Programs, ProgramsState};
+use crate::config_types::ProgramConfig;
+use crate::diagnosis::records::checks::{
+    Assertion, CheckKind, CheckRecord, Inconclusive, record_assertion, record_check,
+};
+use crate::program_output::sdk::{SdkAssertion, SdkParser, SdkRecord};
 
 /// The name of the file in `ANTITHESIS_OUTPUT_DIR` to which programs append their records.
 const OUTPUT_FILE_NAME: &str = "sdk.jsonl";
@@ -49,8 +50,7 @@ impl AssertionCapture {
     pub(super) fn new(plan: &Plan, engine: &mut Cluster) -> AssertionCapture {
         if let Cluster::Virtual(engine) = engine
             && plan
-                .cluster
-                .as_ref()
+                .program_config()
                 .and_then(|cluster| cluster.application.assertions)
                 .unwrap_or(plan.settings().has_services)
         {

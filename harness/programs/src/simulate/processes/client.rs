@@ -9,8 +9,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
-use crate::workloads::line_protocol;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_core::plan::CLIENTS;
@@ -24,6 +22,9 @@ use tokio::time::{sleep, timeout};
 
 use super::ProgramError;
 use super::engine::Programs;
+use crate::config_types::ProgramConfig;
+use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
+use crate::workloads::line_protocol;
 
 /// The time for which a client holds a lock, unless the config file overrides it.
 const DEFAULT_LOCK_HOLD_TIME: Duration = Duration::from_millis(100);
@@ -67,7 +68,7 @@ impl Programs {
     pub(crate) fn client(&self, case: &Case, client_index: usize, net: &Net) -> Option<Box<dyn Client>> {
         let node_index = self.find_node_index(CLIENTS)? + client_index;
         let request_timeout = case.request_timeout();
-        let cluster = case.plan.cluster.as_ref();
+        let cluster = case.program_config();
         Some(Box::new(ProgramClient {
             programs: self.clone(),
             node_index,

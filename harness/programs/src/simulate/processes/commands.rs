@@ -4,9 +4,6 @@ use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};
-use netsplit_core::config::Mounts;
-use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::plan::case::Case;
 use netsplit_processes::{Cluster, Engine, Error, ExecEnd, ExecId, ExecOutcome, Program};
 use tokio::sync::oneshot;
@@ -14,6 +11,9 @@ use tokio::sync::oneshot;
 use super::ProgramError;
 use super::engine::{ProgramNode, ProgramsState};
 use super::machine::MachineState;
+use crate::config_types::node_program::NodeProgram;
+use crate::config_types::{Mounts, ProgramConfig};
+use crate::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};
 
 /// The address of [`COMMAND_HOST`].
 const COMMAND_HOST_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 255, 3);
@@ -48,7 +48,7 @@ impl Commands {
         if matches!(engine, Cluster::Virtual(_)) {
             exec::open_queue();
         }
-        let project_dir = case.plan.cluster.as_ref().map(|cluster| mounts.path_in_node(cluster.config_dir()));
+        let project_dir = case.program_config().map(|cluster| mounts.path_in_node(cluster.config_dir()));
         Commands { running: Vec::new(), mounts: mounts.clone(), project_dir, search_path, host_index: None }
     }
 }

@@ -5,7 +5,6 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::node_program::CLIENTS_ADDRESS;
 use netsplit_processes::{End, Refusal};
 use netsplit_runtime::net::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
@@ -13,6 +12,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
 use super::engine::Programs;
 use super::open_requests::ConnectionWatch;
+use crate::config_types::node_program::CLIENTS_ADDRESS;
 
 /// A connection that a simulated client opened to a program.
 pub(super) struct Connection {

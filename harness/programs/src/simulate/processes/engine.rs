@@ -8,11 +8,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::node_kinds::InstalledPrograms;
-use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
-use crate::stdio_protocol::StdioProtocol;
-use netsplit_core::config::Mounts;
-use netsplit_core::config::node_program::{NodeProgram, client_address, node_address};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
 use netsplit_core::recording::log::with_host;
@@ -37,9 +32,14 @@ use super::output_limits::{self, StdoutMeter};
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
 use super::{ProgramError, platform_support, portability};
+use crate::config_types::node_program::{NodeProgram, client_address, node_address};
+use crate::config_types::{Mounts, ProgramConfig, ProgramPlan};
+use crate::node_kinds::InstalledPrograms;
+use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::secrets::Secrets;
 use crate::simulate::cache::CacheEntry;
 use crate::simulate::run::{Observations, Purpose};
+use crate::stdio_protocol::StdioProtocol;
 
 /// The idle time before the first TCP keepalive probe in runs with recovery checks. With the Linux default of two hours,
 /// a program that relies on keepalive would notice a rebooted peer only after the checks have ended.
@@ -126,7 +126,7 @@ pub(super) fn mounted_program(mounts: &Mounts, path: PathBuf) -> Program {
 /// Creates the deterministic engine with the settings that the plan's application needs.
 fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result<Engine, Error> {
     let mut engine = portability::new_engine(plan.seed, dir, date)?;
-    if plan.deployment().has(|cluster| cluster.application.accelerate_clock_polling) {
+    if plan.program_config().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
         engine.accelerate_clock_polling();
     }
     if plan.recovery_settings().is_some() {
@@ -167,7 +167,7 @@ impl Programs {
             Cluster::Virtual(new_virtual_engine(case, dir.path(), initial_clock_time)?.into())
         };
         let (mut nodes, main_phase_start) = (Vec::new(), case.main_phase().start);
-        let config = case.plan.cluster.as_ref();
+        let config = case.program_config();
         for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = node_programs.remove(name) else { continue };
             let machine = MachineState::for_node(case, name, machines[name].clone());

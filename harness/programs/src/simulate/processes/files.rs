@@ -6,11 +6,11 @@ use std::process::{ChildStdin, Command, Stdio};
 use std::sync::LazyLock;
 use std::{fs, io};
 
-use netsplit_core::config::{self, Mounts, ProgramCluster};
 use netsplit_processes::Engine;
 use tempfile::TempDir;
 
 use super::ProgramError;
+use crate::config_types::{self, Mounts, ProgramCluster};
 
 /// The directory that contains all files of a run's programs. It is removed on drop.
 pub(super) struct RunDir(TempDir);
@@ -86,7 +86,7 @@ impl CopiedFiles {
     }
 
     fn copy_entry(&self, name: &str, dir: &Path) -> io::Result<()> {
-        for entry in config::list_recursively(&self.source_dir, name)? {
+        for entry in config_types::list_recursively(&self.source_dir, name)? {
             let (from, to) = (self.source_dir.join(&entry), dir.join(&entry));
             if from.is_dir() {
                 fs::create_dir_all(to)?;
@@ -123,14 +123,14 @@ pub(super) fn resolve_program(program: &str) -> Result<PathBuf, ProgramError> {
     if program.contains('/') {
         return Ok(std::path::absolute(program).unwrap_or_else(|_| program.into()));
     }
-    config::find_installed_program(program).ok_or_else(|| ProgramError::NotInstalled(program.to_owned()))
+    config_types::find_installed_program(program).ok_or_else(|| ProgramError::NotInstalled(program.to_owned()))
 }
 
 /// Returns the `PATH` for a program that is installed outside the default directories. Its scripts and preparation
 /// commands may call other programs from the same directory.
 pub(super) fn search_path_for(program: &str, mounts: &Mounts) -> Option<String> {
     const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
-    let program_path = config::find_installed_program(program).filter(|_| !program.contains('/'))?;
+    let program_path = config_types::find_installed_program(program).filter(|_| !program.contains('/'))?;
     let program_path = mounts.path_in_node(program_path);
     let dir = program_path.parent()?.to_str()?;
     DEFAULT_PATH.split(':').all(|default_dir| default_dir != dir).then(|| format!("{dir}:{DEFAULT_PATH}"))

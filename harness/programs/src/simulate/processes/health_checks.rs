@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::plan::case::Case;
 use netsplit_runtime::net::Net;
 use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::Programs;
+use crate::config_types::{ProgramCluster, ProgramConfig, ProgramPlan};
 use crate::simulate::tasks::spawn_task;
 
 /// The delay before a failed health check is retried.
@@ -23,8 +23,7 @@ impl Programs {
     pub(crate) fn start_health_checks(&self, case: &Case, net: &Net) {
         if case.start_ms > 0 {
             // Services have their own detection of crash loops.
-            if case.settings().checks_exits && case.plan.cluster.as_ref().is_none_or(ProgramCluster::has_command_nodes)
-            {
+            if case.settings().checks_exits && case.program_config().is_none_or(ProgramCluster::has_command_nodes) {
                 spawn_task(self.clone().watch_startup_loops(case.main_phase().start));
             }
             self.start_test_setup(case);
@@ -49,7 +48,7 @@ impl Programs {
                 let state = &mut *self.0.borrow_mut();
                 let node_state =
                     state.nodes.iter().find(|node_state| node_state.name == node).expect("the node exists");
-                let port = case.plan.cluster.as_ref().and_then(|cluster| cluster.ready.as_ref()?.port);
+                let port = case.program_config().and_then(|cluster| cluster.ready.as_ref()?.port);
                 let mut diagnosis = node_state.log.describe_state();
                 if case.settings().diagnoses_config {
                     diagnosis = format!(
@@ -80,7 +79,7 @@ impl Programs {
 
 /// Returns the nodes that must accept connections on the config's `port`, or respond to its `health_check` request.
 fn nodes_to_poll(case: &Case) -> Vec<String> {
-    let Some(cluster) = &case.plan.cluster else { return case.client_facing_nodes() };
+    let Some(cluster) = case.program_config() else { return case.client_facing_nodes() };
     let Some(service) = cluster.client_service() else { return Vec::new() };
     // Actions and test commands have their own ports, so `port` may not apply to any service.
     let has_own_ports = case.workload.name == "actions" || case.test_commands().is_some();

@@ -16,6 +16,7 @@ use rand_chacha::ChaCha8Rng;
 use super::engine::{Programs, ProgramsState};
 use super::faults::is_node;
 use super::session::FrozenNodes;
+use crate::config_types::ProgramConfig;
 use crate::simulate::debug::capture;
 
 /// The latency of a packet that stays within a node.
@@ -52,7 +53,7 @@ impl SimulatedLinks {
             .latencies
             .iter()
             .flat_map(|link| both_directions(&link.a, &link.b, Duration::from_millis(link.ms).max(LOCAL_LATENCY)));
-        let has_services = plan.deployment().has(|cluster| !cluster.application.services.is_empty());
+        let has_services = plan.program_config().is_some_and(|cluster| !cluster.application.services.is_empty());
         SimulatedLinks {
             net: None,
             host_by_address: BTreeMap::new(),
@@ -63,7 +64,7 @@ impl SimulatedLinks {
                 .flat_map(|((a, b), ms)| both_directions(a, b, ms))
                 .collect(),
             rng: labeled_rng(plan.seed, "varying latencies of packets"),
-            default_latency: if plan.has_local_network() { LOCAL_LATENCY } else { plan.tick() },
+            default_latency: if plan.deployment.has_local_network() { LOCAL_LATENCY } else { plan.tick() },
             uniform_until: Duration::from_millis(if has_services { plan.start_ms } else { 0 }),
             step_end: Duration::ZERO,
             frozen_nodes: FrozenNodes::default(),

@@ -6,13 +6,14 @@ use std::io::{Read, Seek, SeekFrom};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::program_output::LineBuffer;
 use console::strip_ansi_codes;
 use netsplit_core::recording::log::{now, with_host};
-use netsplit_diagnosis::crashes::EXIT_WINDOW;
-use netsplit_diagnosis::exit_status::describe_status;
-use netsplit_diagnosis::stack_trace::StackTrace;
 use netsplit_runtime::annotations::OutputLine;
+
+use crate::diagnosis::crashes::EXIT_WINDOW;
+use crate::diagnosis::exit_status::describe_status;
+use crate::diagnosis::stack_trace::StackTrace;
+use crate::program_output::LineBuffer;
 
 /// The maximum number of bytes that one program contributes to the run's log.
 const MAX_LOG_BYTES_PER_PROGRAM: usize = 8 << 20;

@@ -12,6 +12,7 @@ use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Cluster, DiskFault, DiskUse, Error, NodeId};
 
 use super::engine::Programs;
+use crate::config_types::ProgramConfig;
 
 /// A simulated machine, and the state that was last applied to the engine.
 #[derive(Default)]
@@ -44,9 +45,9 @@ impl MachineState {
     pub(super) fn for_node(case: &Case, node: &String, machine: Machine) -> MachineState {
         // The `mid_sync` crashes of an application's own program happen between two file operations, because such a
         // program may never sync. The same applies to the server in a drill.
-        let is_own_program = case.deployment().has(|cluster| {
+        let is_own_program = case.program_config().is_some_and(|cluster| {
             let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
-            let is_drill = netsplit_core::config::drills::find(&case.nemesis).is_some();
+            let is_drill = crate::config_types::drills::find(&case.nemesis).is_some();
             (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
         });
         let kills = case.schedule.iter().filter(|step| {
@@ -55,7 +56,7 @@ impl MachineState {
                 && matches!(step.fault, Fault::Crash { .. })
                 && step.fault.resolve_targets(None).contains(node)
         });
-        let has_api = case.deployment().has(|cluster| cluster.application.api.is_some());
+        let has_api = case.program_config().is_some_and(|cluster| cluster.application.api.is_some());
         MachineState {
             kill_windows: kills.map(|step| step.at_ms..step.latest_start_ms(case.length_ms)).collect(),
             // The exercises promise that the files that a server with an `api` creates at its first start are durable.

@@ -58,7 +58,7 @@ mod startup_loops;
 mod test_setup;
 mod traces;
 
-pub use netsplit_core::config::node_program::{NodeProgram, address};
+pub use crate::config_types::node_program::{NodeProgram, address};
 pub use netsplit_core::simulate::ProgramError;
 
 pub(super) use connection::incoming_source_port;

@@ -19,6 +19,7 @@ use netsplit_runtime::net::message_log::now;
 use tokio::sync::Notify;
 
 use super::Programs;
+use crate::config_types::ProgramPlan;
 
 /// One in this many abandoned requests is closed immediately, so that the program's handling of disconnects also runs.
 const CLOSE_ONE_IN: u64 = 4;

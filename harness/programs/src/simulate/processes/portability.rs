@@ -5,10 +5,12 @@ use std::path::Path;
 use std::sync::Once;
 use std::time::Duration;
 
-use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::notice;
 use netsplit_core::plan::Plan;
 use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
+
+use crate::config_types::ProgramConfig;
+use crate::config_types::node_program::NodeProgram;
 
 /// Creates an engine, with its clocks at `date` if that is given. Warns once if the
 /// host cannot provide the resource limits that the programs see.
@@ -41,7 +43,7 @@ pub(super) fn choose_search_paths(
     programs: &mut BTreeMap<String, NodeProgram>,
     command_search_path: &mut Option<String>,
 ) -> BTreeMap<String, String> {
-    let Some(cluster) = &plan.cluster else { return BTreeMap::new() };
+    let Some(cluster) = plan.program_config() else { return BTreeMap::new() };
     let service_paths = programs.iter_mut().filter_map(|(node, program)| {
         let own_path = cluster.service_definition(node)?.environment.get("PATH").map_or("", String::as_str);
         Some((node.as_str(), own_path, program.environment.get_mut("PATH")?))

@@ -14,13 +14,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fs, thread};
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::service::Service;
 use netsplit_processes::{Engine, Event, InitialEntry, Machine, Program};
 
 use super::engine::ProgramsState;
 use super::files::RunDir;
 use super::{ProgramError, portability};
+use crate::config_types::ProgramCluster;
+use crate::config_types::application::service::Service;
 use crate::simulate::cache::{CacheEntry, CacheKey, MAX_CACHE_BYTES};
 
 /// The simulated time that a setup command may take. It starts this long before the run, so that no timestamp in the

@@ -13,13 +13,14 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use netsplit_core::config::application::database_client;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{format_timestamp, log};
 use netsplit_processes::{Cluster, ConsoleState, Engine, Error, FileLayer, Packet, PacketKind, Program};
 
 use super::engine::{ProgramNode, Programs, ProgramsState};
 use super::slowdown::SlowdownMonitor;
+use crate::config_types::ProgramConfig;
+use crate::config_types::application::database_client;
 use crate::simulate::debug::DebugError;
 
 /// The simulated time for which the command can wait without input or output before all nodes resume.
@@ -145,7 +146,7 @@ impl ProgramsState {
         };
         let program = std::env::var_os("TERM").into_iter().fold(program, |program, term| program.env("TERM", term));
         let variables =
-            case.plan.cluster.as_ref().map(|cluster| database_client::variables(cluster, &case.nodes, &node.name));
+            case.program_config().map(|cluster| database_client::variables(cluster, &case.nodes, &node.name));
         let mut defaults = variables.unwrap_or_default();
         defaults.retain(|(name, _)| program.variable(name).is_none());
         defaults.into_iter().fold(program, |program, (name, value)| program.env(name, value))
@@ -155,7 +156,7 @@ impl ProgramsState {
     fn resume_needed_nodes(&mut self, case: &Case, resumes_all: bool) {
         let contacts = std::mem::take(&mut self.links.frozen_nodes.contacts);
         let node_at = |address| self.transport.node_at(address);
-        let service_of = |name: &str| case.plan.cluster.as_ref()?.service_name_of(name);
+        let service_of = |name: &str| case.program_config()?.service_name_of(name);
         let hosts = case.cluster().hosts();
         for node in self.nodes.iter().filter(|node| hosts.contains(&node.name)) {
             let needs_node = |contact: &Contact| {

@@ -4,13 +4,14 @@
 
 use std::time::Duration;
 
-use crate::exec::ExecError;
 use netsplit_core::plan::case::Case;
 use netsplit_core::untrusted::sanitize;
 use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::Programs;
+use crate::config_types::ProgramConfig;
+use crate::exec::ExecError;
 use crate::simulate::tasks::spawn_task;
 use crate::simulate::test_commands::Template;
 
@@ -25,7 +26,7 @@ const MAX_QUOTE_CHARS: usize = 500;
 impl Programs {
     /// Starts the steps that the config of `case` needs. The run fails if they do not succeed before the main phase.
     pub(super) fn start_test_setup(&self, case: &Case) {
-        let waits_for_signal = case.deployment().has(|config| config.application.wait_for_setup_complete);
+        let waits_for_signal = case.program_config().is_some_and(|config| config.application.wait_for_setup_complete);
         let template = Template::select(case).filter(|template| template.first_command().is_some());
         if !waits_for_signal && template.is_none() {
             return;

@@ -13,20 +13,21 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::exec::{COMMAND_HOST, ExecError, ExecResult};
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
-use netsplit_core::config::application::test_commands::{TestCommand, TestCommandKind as Kind};
 use netsplit_core::plan::Plan;
 use netsplit_core::simulate::log;
-use netsplit_diagnosis::records::checks::{
-    CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
-};
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{Client, Invocation, Op};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
+
+use crate::config_types::application::test_commands::{TestCommand, TestCommandKind as Kind};
+use crate::diagnosis::records::checks::{
+    CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
+};
+use crate::exec::{COMMAND_HOST, ExecError, ExecResult};
 
 pub(super) use template::Template;
 

@@ -3,13 +3,15 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};
-use netsplit_core::config::application::test_commands::{TestCommand, TestCommandKind};
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use netsplit_core::untrusted::sanitize;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;
+
+use crate::config_types::application::test_commands::{TestCommand, TestCommandKind};
+use crate::config_types::{ProgramConfig, ProgramPlan};
+use crate::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};
 
 /// The number of lines at the end of a command's output that are copied to the run's log.
 const MAX_LOGGED_LINES: usize = 40;
@@ -31,7 +33,7 @@ pub(crate) struct Template {
 impl Template {
     /// Returns the template that `plan` runs, or `None` if the plan has another workload.
     pub(crate) fn select(plan: &Plan) -> Option<Template> {
-        let (cluster, tests) = plan.cluster.as_ref().zip(plan.test_commands())?;
+        let (cluster, tests) = plan.program_config().zip(plan.test_commands())?;
         // The operations take precedence over the seed, because a regression test varies the seed of its plan.
         let first_op = plan.scripts.iter().flatten().next();
         let first_command = first_op.and_then(|planned| tests.found.iter().find(|found| found.name == planned.op.f));

@@ -1,12 +1,12 @@
 //! Tests that common beginner mistakes in a node are reported clearly, together with the node's last log lines.
 
 use netsplit_checker::Evidence;
-
-use super::{PYTHON, require_program, run_trial};
 use netsplit_core::pipeline::Trial;
+use netsplit_core::report::Report;
 use netsplit_programs::maelstrom::Maelstrom;
 use netsplit_programs::maelstrom::options::WorkloadKind;
-use netsplit_report::Report;
+
+use super::{PYTHON, require_program, run_trial};
 
 /// The start of a Python node. Each test appends the code that handles a message.
 const SCRIPT_PRELUDE: &str = "

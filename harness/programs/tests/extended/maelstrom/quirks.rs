@@ -8,6 +8,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::{Fault, Step};
+use netsplit_programs::config_types::{ProgramConfig, ProgramPlan};
 use netsplit_programs::maelstrom::Maelstrom;
 use netsplit_programs::maelstrom::options::WorkloadKind::{
     self, Broadcast, Echo, Kafka, LinKv, TxnRwRegister, UniqueIds,
@@ -60,8 +61,10 @@ fn a_client_may_poll_the_same_logs_twice_at_the_end() {
 #[test]
 fn a_store_that_forgets_every_write_does_not_pass_a_weak_level() {
     let mut case = generate(TxnRwRegister, "forgetful", 1, "none");
-    let options = case.plan.cluster.as_mut().and_then(|cluster| cluster.maelstrom.as_mut()).unwrap();
+    let mut cluster = case.program_config().unwrap().clone();
+    let options = cluster.maelstrom.as_mut().unwrap();
     options.consistency_models = vec!["read-committed".into()];
+    case.plan.set_program_config(cluster);
     let case = case.with_plan(case.plan.clone()).unwrap();
     assert_eq!(outcome(case), "inconclusive: rw-register: no transaction read the write of another");
 }

@@ -1,10 +1,11 @@
 //! The node in the Maelstrom tutorial has the bug that the page describes, and the page's fix removes it.
 
-use super::{PYTHON, require_program, run_trial};
 use netsplit_core::judge::Overall;
+use netsplit_core::report::Report;
 use netsplit_programs::maelstrom::Maelstrom;
 use netsplit_programs::maelstrom::options::WorkloadKind;
-use netsplit_report::Report;
+
+use super::{PYTHON, require_program, run_trial};
 
 const TUTORIAL: &str = include_str!("../../../../docs/tutorial-maelstrom.md");
 

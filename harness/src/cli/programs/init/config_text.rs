@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use netsplit_config::application::service::{DatabaseProtocol, Service};
 use netsplit_programs::application::compose::{ComposeServices, LikelyFix, override_header};
+use netsplit_programs::config_types::application::service::{DatabaseProtocol, Service};
 
 /// Returns the first action and the examples for a Compose project.
 pub(super) fn for_compose(project: &ComposeServices) -> String {

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_config::ProgramCluster;
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_programs::application::images;
+use netsplit_programs::config_types::ProgramCluster;
 
 /// Programs that a command can name, and the packages that contain them.
 const PROGRAM_PACKAGES: [(&str, &str); 11] = [
@@ -59,7 +59,7 @@ impl Needs {
         let mut dirs = BTreeSet::from(["."]);
         let mut words: Vec<&str> = config
             .all_commands()
-            .flat_map(|command| command.iter().map(netsplit_config::template::Template::as_str))
+            .flat_map(|command| command.iter().map(netsplit_programs::config_types::template::Template::as_str))
             .collect();
         for service in config.application.services.values() {
             let Some(image) = &service.image else {

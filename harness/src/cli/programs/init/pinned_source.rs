@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use netsplit_core::commits;
-use netsplit_input::untrusted::shell_quote;
+use netsplit_core::untrusted::shell_quote;
 
 use crate::cli::dependency::Dependency;
 

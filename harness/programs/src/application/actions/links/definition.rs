@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::application::actions::definition::{Definition, exported_names};
-use crate::config_types::{Action, Links};
+use crate::config_types::{Action, Links, ValidationError, new_error};
 use crate::requests::ServiceDirectory;
-use crate::view::{ValidationError, new_error};
 
 /// The name of a link's short code.
 pub(super) const CODE: &str = "code";

@@ -1,12 +1,12 @@
 //! Reads all pages of a query's result.
 
-use netsplit_diagnosis::records::checks::Assumption;
 use serde_json::Value as Json;
 
 use super::{Reply, Source, Status};
 use crate::application::checks::rows::{Presence, Rows, Shape};
 use crate::application::checks::session::Session;
 use crate::application::checks::{ErrorKind, Result};
+use crate::diagnosis::records::checks::Assumption;
 use crate::requests::pages::{self, MAX_PAGES, Page};
 use crate::requests::protocol::framing::MAX_ELEMENTS;
 use crate::requests::{HttpResponse, Selector, parse_json};

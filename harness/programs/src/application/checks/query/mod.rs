@@ -4,8 +4,6 @@ mod all_pages;
 
 use std::sync::Arc;
 
-use netsplit_diagnosis::checks::describe::code;
-use netsplit_diagnosis::records::checks::Assumption;
 use serde_json::Value as Json;
 
 use super::rows::{Content, Presence, Rows};
@@ -13,6 +11,8 @@ use super::session::Session;
 use super::{ErrorKind, EvaluationError, Result, conditions};
 use crate::application::actions::shared_value_names;
 use crate::config_types::{Matchers, Query, RequestKeys, UserCommand};
+use crate::diagnosis::checks::describe::code;
+use crate::diagnosis::records::checks::Assumption;
 use crate::exec::ExecOutput;
 use crate::requests::pages::{self, Page, Paging};
 use crate::requests::{

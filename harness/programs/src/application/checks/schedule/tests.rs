@@ -4,10 +4,10 @@ use std::cell::Cell;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use netsplit_core::config::application::request::Period;
 
 use super::*;
 use crate::application::checks::Evaluation;
+use crate::config_types::application::request::Period;
 
 /// The main phase lasts from second 1 to second 10.
 const END: u64 = 10;

@@ -1,8 +1,7 @@
 //! Tests the errors for mistakes in checks.
 
-use netsplit_core::config::ProgramCluster;
-
 use crate::config::parse;
+use crate::config_types::ProgramCluster;
 
 const HEADER: &str = "command = 'app'
 [services.db]

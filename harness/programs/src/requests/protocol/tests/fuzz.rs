@@ -1,7 +1,6 @@
 //! Seeded fuzz tests. No input may cause a panic, and the result must not depend on how the bytes are split into
 //! segments.
 
-use netsplit_core::config::request_config::Login;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -18,6 +17,7 @@ use super::sql::{
     run_scripted_query,
 };
 use super::*;
+use crate::config_types::request_config::Login;
 
 /// Runs a test once for each seed, and prints the seed of a failure.
 fn for_each_seed(test: impl Fn(&mut ChaCha8Rng)) {

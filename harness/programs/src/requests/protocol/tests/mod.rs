@@ -11,11 +11,11 @@ use std::task::{Context, Poll};
 
 use bytes::{Buf, Bytes};
 use futures::FutureExt;
-use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use tokio::io::{AsyncRead, ReadBuf};
 
 use super::framing::BufferedConnection;
+use crate::config_types::request::Request;
 use crate::requests::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter};
 use crate::requests::route::AttemptError;
 use crate::requests::values::{decode_list, decode_register};

@@ -21,10 +21,10 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use netsplit_core::config::node_program::node_address;
 use netsplit_processes::{TappedContent, TappedPacket};
 use netsplit_runtime::net::tap::{SocketEvent, set_tap};
 
+use crate::config_types::node_program::node_address;
 use pcapng::PcapngWriter;
 use sockets::SimulatedSockets;
 use tcp::Connections;

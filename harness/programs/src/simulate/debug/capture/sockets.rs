@@ -6,7 +6,6 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_core::config::node_program::CLIENTS_ADDRESS;
 use netsplit_core::plan::CLIENTS;
 use netsplit_core::recording::log;
 use netsplit_processes::TappedContent::{Ack, Datagram, Segment};
@@ -15,6 +14,7 @@ use netsplit_runtime::annotations::checks::CHECKS_HOST;
 use netsplit_runtime::net::tap::{SocketAction, SocketEvent};
 
 use super::pcapng::PcapngWriter;
+use crate::config_types::node_program::CLIENTS_ADDRESS;
 use crate::simulate::processes::incoming_source_port;
 
 /// The address of the checks. Programs see the clients' address instead, but the two hosts use the same ports.

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_core::config::application::calls::{CallKind, ObservedCall};
 use netsplit_core::plan::Plan;
 use netsplit_nemesis::CallPhase;
 
 use super::error_responses::build_error;
 use super::requests::{Batch, Protocol};
 use super::responses::ResponseReader;
+use crate::config_types::application::calls::{CallKind, ObservedCall};
 
 /// The requests of a run, keyed by caller, server, request name and kind.
 #[derive(Default)]

@@ -27,16 +27,16 @@ mod responses;
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
 
-use crate::exec::COMMAND_HOST;
-use netsplit_core::config::application::calls::ObservedCall;
-use netsplit_core::config::application::command::UserCommand;
-use netsplit_core::config::{Mounts, ProgramCluster};
 use netsplit_core::plan::{CLIENTS, Plan};
 use netsplit_nemesis::inject::ProgramFaultEvent;
 use netsplit_nemesis::{Fault, Step};
 use netsplit_processes::{Event, OpenConnection};
 
 use super::engine::{Programs, ProgramsState};
+use crate::config_types::application::calls::ObservedCall;
+use crate::config_types::application::command::UserCommand;
+use crate::config_types::{Mounts, ProgramCluster, ProgramConfig};
+use crate::exec::COMMAND_HOST;
 use crate::simulate::run::Purpose;
 
 /// The state of the faults that this module applies. The maps of active faults are keyed by step ID.
@@ -58,9 +58,9 @@ pub(super) struct ProgramFaults {
 impl ProgramFaults {
     /// Creates the state for a run of `plan`, with no active faults.
     pub(super) fn new(plan: &Plan, mounts: &Mounts, purpose: Purpose) -> ProgramFaults {
-        let project_dir = plan.cluster.as_ref().map(|cluster| mounts.path_in_node(cluster.config_dir()));
+        let project_dir = plan.program_config().map(|cluster| mounts.path_in_node(cluster.config_dir()));
         ProgramFaults {
-            cluster: plan.cluster.clone(),
+            cluster: plan.program_config().cloned(),
             project_dir: project_dir.unwrap_or_default().display().to_string(),
             calls: calls::CallFaults::new(plan, purpose),
             ..ProgramFaults::default()

@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::deployment::Deployment;
+use netsplit_core::plan::shutdown::DEFAULT_GRACE_MS;
 use netsplit_core::recording::log::with_host;
-use netsplit_diagnosis::records::node_errors::SUCCESSFUL_EXIT_LABEL;
 use netsplit_processes::Program;
 
+use crate::diagnosis::records::node_errors::SUCCESSFUL_EXIT_LABEL;
 use crate::simulate::processes::engine::{Programs, ProgramsState};
 use crate::simulate::processes::log::format_status;
 
@@ -67,9 +67,7 @@ impl ProgramsState {
         let node = &self.nodes[node_index];
         let service = self.faults.cluster.as_ref().and_then(|cluster| cluster.service_definition(&node.name));
         let signal = service.and_then(|service| service.stop_signal).unwrap_or(SIGTERM);
-        let grace_ms = grace_ms.unwrap_or_else(|| {
-            netsplit_core::plan::shutdown::grace_ms(Deployment(self.faults.cluster.as_ref()), &node.name)
-        });
+        let grace_ms = grace_ms.or(service.and_then(|service| service.stop_grace_ms)).unwrap_or(DEFAULT_GRACE_MS);
         if let Err(error) = self.engine.signal_main(node.id, signal) {
             self.fail(error);
         }

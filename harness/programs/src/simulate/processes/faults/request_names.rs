@@ -1,6 +1,6 @@
 //! Names requests by their kind. A name omits the keys, IDs and values that differ between requests of one kind.
 
-use netsplit_core::config::application::calls::CallKind;
+use crate::config_types::application::calls::CallKind;
 
 /// A request that a caller has sent.
 #[derive(Clone, Debug, PartialEq, Eq)]

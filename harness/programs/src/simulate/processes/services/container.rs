@@ -4,11 +4,11 @@
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::application::service::{Service, SharedVolume};
-use netsplit_core::config::node_program::NodeProgram;
-use netsplit_core::config::{Mounts, ProgramCluster};
 use netsplit_processes::{Error, InitialEntry, Program};
 
+use crate::config_types::application::service::{Service, SharedVolume};
+use crate::config_types::node_program::NodeProgram;
+use crate::config_types::{Mounts, ProgramCluster};
 use crate::simulate::processes::ProgramError;
 use crate::simulate::processes::engine::{ProgramsState, mounted_program};
 

@@ -15,14 +15,14 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::lookup::ServiceInfo;
-use netsplit_core::config::application::service::{RestartPolicy, Service, StartCondition};
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use tokio::time::sleep;
 
 use super::engine::{Programs, ProgramsState};
+use crate::config_types::application::lookup::ServiceInfo;
+use crate::config_types::application::service::{RestartPolicy, Service, StartCondition};
+use crate::config_types::{ProgramCluster, ProgramConfig, ProgramPlan};
 use crate::simulate::probes::startup_probe::MeasuredStartup;
 use crate::simulate::run::Purpose;
 pub(super) use container::Container;
@@ -96,7 +96,7 @@ enum Phase {
 impl Services {
     /// Creates the services of `plan`. A node's index is its position in `plan.nodes`.
     pub(super) fn new(plan: &Plan, purpose: Purpose) -> Services {
-        let Some(cluster) = plan.cluster.as_ref().filter(|cluster| !cluster.application.services.is_empty()) else {
+        let Some(cluster) = plan.program_config().filter(|cluster| !cluster.application.services.is_empty()) else {
             return Services::default();
         };
         let new_node = |(index, node): (usize, &String)| Some((index, ServiceNode::new(cluster, node)?));

@@ -7,14 +7,14 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use crate::exec::{self, ExecError, ExecRequest};
-use netsplit_core::config::application::service::HealthCheck;
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use netsplit_core::untrusted::sanitize;
 use tokio::time::{Instant, sleep};
 
 use super::{MIN_UPTIME, POLL_INTERVAL, Phase, Services};
+use crate::config_types::application::service::HealthCheck;
+use crate::exec::{self, ExecError, ExecRequest};
 use crate::simulate::probes::startup_probe::{self, MeasuredStartup};
 use crate::simulate::processes::engine::{Programs, ProgramsState};
 use crate::simulate::tasks::spawn_task;

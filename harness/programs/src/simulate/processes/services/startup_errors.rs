@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use console::strip_ansi_codes;
 use netsplit_core::untrusted::sanitize_excerpt;
-use netsplit_diagnosis::exit_status::describe_status;
 
 use super::{Phase, ServiceNode};
+use crate::diagnosis::exit_status::describe_status;
 use crate::simulate::processes::ProgramError;
 use crate::simulate::processes::engine::ProgramsState;
 

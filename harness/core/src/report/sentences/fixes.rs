@@ -1,0 +1,54 @@
+//! The `Fix` line: the change that removed the violation in an experiment, and what that change gave up.
+
+use super::formatting::{format_list, references};
+use super::guarantee;
+use crate::report::facts::attribution::{Attribution, Change};
+use crate::report::facts::context::ReportContext;
+use crate::report::facts::control::Price;
+
+/// Returns the line, or `None` if no experiment has looked for a fix.
+pub(crate) fn fix_line(context: &ReportContext<'_>) -> Option<String> {
+    if let Some(attribution) = context.attribution() {
+        return Some(describe_fix(context, attribution));
+    }
+    (Attribution::is_possible(context) && context.case.settings().has_known_design).then(|| {
+        let property = guarantee::for_run(context).name;
+        format!("The experiments found no setting or related design that guarantees {property} in this situation.")
+    })
+}
+
+fn describe_fix(context: &ReportContext<'_>, Attribution { change, control }: &Attribution) -> String {
+    let variant = control.case.system.name;
+    let advice = match change {
+        Change::Setting { parameter, to, .. } => format!("Set `{}={to}`. On `{variant}`", parameter.name),
+        Change::Remedy(failure, _) => format!("{} On `{variant}`, which has this fix", failure.remedy),
+        Change::Design => format!("Use another design. On `{variant}`"),
+    };
+    let faults = if context.case.schedule.is_empty() { "" } else { " and faults" };
+    let names = |indexes: &[u64]| format_list(&references(indexes));
+    let price = match &control.price {
+        Price::Nothing => String::new(),
+        Price::Slower(first, second) => format!(", but #{first} is slower and has not completed when #{second} starts"),
+        Price::Refused(indexes) => format!(", and it refuses {}", names(indexes)),
+        Price::Unavailable(indexes) => format!(", but it gives up availability: it does not serve {}", names(indexes)),
+    };
+
+    let line = format!("{advice}, the same operations{faults} cause no violation{price}.");
+    let property = guarantee::for_run(context).name;
+    if !control.is_guaranteed {
+        return format!("{line} It still does not guarantee {property}, so other runs may fail.");
+    }
+
+    // Shrinking removes nodes, and fixed quorum sizes can be enough for the smaller cluster only.
+    let level = |node_count| {
+        let system = control.case.registry.variant(variant, Some(node_count)).ok()?.system;
+        Some(system.claim_under(&[])?.level)
+    };
+    let usual_count = context.case.settings().default_nodes;
+    match level(usual_count).filter(|usual| level(control.case.nodes.len()).is_some_and(|own| own != *usual)) {
+        Some(usual) if usual_count > control.case.nodes.len() => {
+            format!("{line} With the default {usual_count} nodes, that variant is only {}.", usual.description())
+        }
+        _ => line,
+    }
+}

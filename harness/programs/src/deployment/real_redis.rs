@@ -1,0 +1,57 @@
+//! Rust nodes whose Redis is a real `redis-server`.
+
+use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
+
+use netsplit_core::capsule::{ProgramDigests, Storage};
+use netsplit_core::deployment::{Deployment, Layout};
+use netsplit_core::judge::precedence::Sources;
+use netsplit_core::judge::sources::CommonSources;
+use netsplit_core::judge::{HistoryChecks, Judge, Run};
+use netsplit_core::model::Model;
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::faults::Planner;
+use netsplit_core::recording::Recording;
+use netsplit_core::regressions::Project;
+use netsplit_core::report::Narrator;
+use netsplit_core::shrink::Shrinker;
+use netsplit_core::simulate::{Mode, Simulator, UnfinishedRun};
+
+use crate::diagnosis::sources::{ProgramSources, history_checks};
+use crate::{project, simulate};
+
+/// Runs and judges like a config, and is otherwise like any Rust nodes.
+pub(super) struct RealRedis;
+
+impl Deployment for RealRedis {}
+impl Layout for RealRedis {}
+impl Planner for RealRedis {}
+impl Shrinker for RealRedis {}
+impl Narrator for RealRedis {}
+impl Project for RealRedis {}
+
+impl Simulator for RealRedis {
+    fn simulate(&self, case: &Case, _: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+        simulate::run::run(case, cancel_flag)
+    }
+}
+
+impl Judge for RealRedis {
+    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {
+        history_checks(run, chosen)
+    }
+
+    fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r> {
+        Box::new(ProgramSources::new(common))
+    }
+}
+
+impl Storage for RealRedis {
+    fn file_digests(&self, files_read: &[PathBuf]) -> ProgramDigests {
+        project::file_digests(None, files_read)
+    }
+
+    fn log_file(&self, recording: &Recording) -> String {
+        project::log_with_crashes(recording)
+    }
+}
