@@ -2,20 +2,15 @@
 
 mod derived;
 
-use netsplit_runtime::catalog::{Catalog, FlawedVariants};
+use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::system::parameters::Design;
 
 use self::derived::Entry::{self, Correct, Flawed};
 #[doc(hidden)]
 pub use self::derived::FLAWS;
 use self::derived::systems;
-use crate::map_reduce;
-use crate::ping_pong;
-use crate::raft;
-use crate::shortener;
-use crate::supervisor;
 use crate::system::System;
-use crate::{groups, leader, mailbox, registry as names};
+use crate::{groups, leader, mailbox, map_reduce, ping_pong, raft, registry as names, shortener, supervisor};
 
 /// The built-in systems. The first entry is the default.
 pub const SYSTEMS: &[System] = &systems::<{ MAIN_ENTRIES.len() }>(MAIN_ENTRIES);
@@ -128,11 +123,8 @@ inventory::submit! {
         systems: SYSTEMS,
         buggy_variants: BUGGY_VARIANTS,
         unlisted: TEST_SYSTEMS,
+        flawed_variants: &derived::VARIANTS,
         bugs: &derived::BUGS,
         designs: DESIGNS,
     }
-}
-
-inventory::submit! {
-    FlawedVariants(&derived::VARIANTS)
 }

@@ -14,6 +14,8 @@ pub struct Catalog {
     pub buggy_variants: &'static [System],
     /// The systems that only netsplit's own tests use.
     pub unlisted: &'static [System],
+    /// How each buggy variant and each trade-off relates to its correct system.
+    pub flawed_variants: &'static [FlawedVariant],
     /// The deliberate bug of each buggy variant.
     pub bugs: &'static [DeliberateBug],
     /// The parameters of the systems that have any of their own.
@@ -25,8 +27,14 @@ inventory::collect!(Catalog);
 impl Catalog {
     /// Returns the catalog of `netsplit-systems`, or an empty catalog if the program does not link that crate.
     pub fn linked() -> &'static Catalog {
-        const EMPTY_CATALOG: &Catalog =
-            &Catalog { systems: &[], buggy_variants: &[], unlisted: &[], bugs: &[], designs: &[] };
+        const EMPTY_CATALOG: &Catalog = &Catalog {
+            systems: &[],
+            buggy_variants: &[],
+            unlisted: &[],
+            flawed_variants: &[],
+            bugs: &[],
+            designs: &[],
+        };
         inventory::iter::<Catalog>.into_iter().next().unwrap_or(EMPTY_CATALOG)
     }
 }
@@ -50,16 +58,10 @@ pub struct FlawedVariant {
     pub kind: FlawKind,
 }
 
-/// All flawed variants.
-#[doc(hidden)]
-pub struct FlawedVariants(pub &'static [FlawedVariant]);
-
-inventory::collect!(FlawedVariants);
-
 impl FlawedVariant {
     /// Returns the linked variant with this name.
     pub fn find(name: &str) -> Option<&'static FlawedVariant> {
-        inventory::iter::<FlawedVariants>.into_iter().flat_map(|all| all.0).find(|variant| variant.name == name)
+        Catalog::linked().flawed_variants.iter().find(|variant| variant.name == name)
     }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
-use crate::plan::case::Case;
 pub(super) use interposed::{has_stuck_job, run_deterministically};
+
+use crate::plan::case::Case;
 
 /// Calls `run` if `case` is the first run of its system, and discards the result unless it is an error.
 ///
@@ -43,19 +44,19 @@ pub(crate) const NONDETERMINISM_HINT: &str = if !are_deterministic() {
 mod interposed {
     use std::time::Duration;
 
-    use netsplit_interpose::Clocks;
-    pub(crate) use netsplit_interpose::has_stuck_job;
     use netsplit_runtime::node::clock::START_TIME;
     use netsplit_runtime::node::process::Process;
 
     use crate::recording::log;
+    pub(crate) use crate::simulate::interpose::has_stuck_job;
+    use crate::simulate::interpose::{self, Clocks};
 
     /// turmoil advances each new runtime by this time, after the runtime has copied the monotonic clock.
     const RUNTIME_HEAD_START: Duration = Duration::from_millis(1);
 
     /// Calls `run`, which must be the first work of its thread.
     pub(crate) fn run_deterministically<T>(seed: u64, run: impl FnOnce() -> T) -> T {
-        netsplit_interpose::simulate(seed, read_clocks, run)
+        interpose::simulate(seed, read_clocks, run)
     }
 
     fn read_clocks() -> Clocks {

@@ -9,7 +9,7 @@
 //! | `connection_faults` | Resets or silences single connections |
 //! | [`main_loop`], `fault_queue` | Steps the simulation, and starts and ends faults between steps |
 //! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
-//! | [`dependencies`] | Gives the run's seed and clocks to code that does not know about netsplit |
+//! | [`dependencies`], `interpose` | Give the run's seed and clocks to code that does not know about netsplit |
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `watchdog` | Ends a run in which a task never yields |
 //! | `panics` | Catches panics in node code and reports them as findings |
@@ -24,6 +24,8 @@ mod disputed_reads;
 mod error;
 mod fault_queue;
 pub mod hosts;
+#[cfg(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu"))]
+mod interpose;
 pub mod main_loop;
 pub mod panics;
 pub mod progress;

@@ -1,7 +1,10 @@
+//! Tests the replacements of the C library's functions. They affect a whole program, so these tests have their own.
+
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
 #![expect(
     clippy::disallowed_methods,
     clippy::disallowed_types,
-    reason = "these are what the crate makes deterministic"
+    reason = "these are what the module makes deterministic"
 )]
 
 use std::collections::HashSet;
@@ -9,7 +12,10 @@ use std::sync::{Condvar, Mutex};
 use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use super::{Clocks, simulate};
+use self::interpose::{Clocks, simulate};
+
+#[path = "../src/simulate/interpose/mod.rs"]
+mod interpose;
 
 const WALL_TIME: Duration = Duration::from_secs(77);
 

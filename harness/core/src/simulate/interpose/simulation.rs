@@ -8,19 +8,19 @@ use std::time::Duration;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
-use crate::watchdog::Watchdog;
-use crate::workers::{Worker, Workers};
+use super::watchdog::Watchdog;
+use super::workers::{Worker, Workers};
 
 /// A reading of the simulated clocks.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Clocks {
+pub(crate) struct Clocks {
     pub(crate) monotonic: Duration,
     pub(crate) wall: Duration,
 }
 
 impl Clocks {
     /// Creates the reading of `Instant::now` and of `SystemTime::now`.
-    pub fn new(monotonic: Duration, wall: Duration) -> Clocks {
+    pub(crate) fn new(monotonic: Duration, wall: Duration) -> Clocks {
         Clocks { monotonic, wall }
     }
 }
@@ -28,9 +28,9 @@ impl Clocks {
 /// Calls `run` with random numbers from `seed` and the time from `read_clocks`, which must not panic.
 ///
 /// `HashMap` and `rand` generate their keys once per thread, so call this function first on a new thread.
-pub fn simulate<T>(seed: u64, read_clocks: fn() -> Clocks, run: impl FnOnce() -> T) -> T {
+pub(crate) fn simulate<T>(seed: u64, read_clocks: fn() -> Clocks, run: impl FnOnce() -> T) -> T {
     // The linker drops the replacements unless something refers to them.
-    std::hint::black_box(crate::exports::getrandom as *const ());
+    std::hint::black_box(super::exports::getrandom as *const ());
     // This crate seeds itself from the ID of the thread, which depends on earlier runs.
     fastrand::seed(seed);
 

@@ -1,6 +1,6 @@
 //! Makes the C library's clocks and random numbers follow a simulation, on Linux with glibc.
 //!
-//! A program that links this crate gets its own `clock_gettime`, `getrandom`, `syscall` and `pthread_create`. They call
+//! A program with the feature `deterministic-deps` gets its own `clock_gettime`, `getrandom`, `syscall` and `pthread_create`. They call
 //! the real functions, except on the threads of a [`simulate`] call. `mad-turmoil` uses the same technique, but has one
 //! seed and one switch for the whole process, whereas netsplit executes several runs at once and next to other tests.
 //!
@@ -12,16 +12,13 @@
 //! | `workers` | Runs the jobs of `spawn_blocking` while the main thread waits |
 //! | `watchdog` | Detects a job that waits forever |
 
-#![cfg(all(target_os = "linux", target_env = "gnu"))]
-#![expect(unsafe_code, reason = "this crate defines and calls C functions")]
+#![expect(unsafe_code, reason = "this module defines and calls C functions")]
 
 mod exports;
 mod real;
 mod simulation;
-#[cfg(test)]
-mod tests;
 mod watchdog;
 mod workers;
 
-pub use simulation::{Clocks, simulate};
-pub use watchdog::has_stuck_job;
+pub(crate) use simulation::{Clocks, simulate};
+pub(crate) use watchdog::has_stuck_job;

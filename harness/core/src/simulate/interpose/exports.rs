@@ -11,9 +11,9 @@ use std::ffi::{c_int, c_long, c_uint, c_void};
 
 use libc::{clockid_t, pthread_attr_t, pthread_t, timespec};
 
-use crate::real::{self, ThreadMain, to_duration, to_timespec};
-use crate::simulation::Thread;
-use crate::workers::{Futex, Worker};
+use super::real::{self, ThreadMain, to_duration, to_timespec};
+use super::simulation::Thread;
+use super::workers::{Futex, Worker};
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {

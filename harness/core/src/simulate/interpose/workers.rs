@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use tokio::runtime::{self, Handle};
 
-use crate::real;
-use crate::simulation::{Clocks, lock};
+use super::real;
+use super::simulation::{Clocks, lock};
 
 /// How long a thread waits for another thread that may never take part in the turns.
 pub(crate) const TURN_TIMEOUT: Duration = Duration::from_secs(1);

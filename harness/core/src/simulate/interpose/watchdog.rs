@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use tokio::runtime::{self, Handle};
 
-use crate::real;
-use crate::simulation::{Thread, lock};
-use crate::workers::{POLL_INTERVAL, TURN_TIMEOUT};
+use super::real;
+use super::simulation::{Thread, lock};
+use super::workers::{POLL_INTERVAL, TURN_TIMEOUT};
 
 #[derive(Default)]
 pub(crate) struct Watchdog {
@@ -21,7 +21,7 @@ pub(crate) struct Watchdog {
 }
 
 /// Returns whether a job of the current simulation waits forever. Dropping its runtime would wait as well.
-pub fn has_stuck_job() -> bool {
+pub(crate) fn has_stuck_job() -> bool {
     Thread::with_current(|thread| Some(thread.simulation.watchdog.has_stuck_job.load(Ordering::Relaxed))) == Some(true)
 }
 
