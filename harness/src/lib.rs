@@ -52,13 +52,10 @@ pub mod cli;
 pub mod serve;
 
 pub use netsplit_checker as checker;
-pub use netsplit_nemesis as nemesis;
-pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::{action, drop_in, hooks_of, rand, sometimes, threshold};
 pub use netsplit_systems as systems;
 pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure, test};
-pub use netsplit_testing::prelude;
-pub use netsplit_workloads as workloads;
+pub use netsplit_testing::{nemesis, prelude, runtime, workloads};
 
 #[doc(inline)]
 pub use cli::main;
@@ -97,18 +94,19 @@ pub mod judge {
 
 /// Runs a plan and checks the result in one step.
 pub mod pipeline {
-    pub use netsplit_core::pipeline::Trial;
+    pub use netsplit_core::pipeline::{Contents, Trial};
 }
 
 /// Generates a plan, which contains every operation, fault and latency of a run.
 pub mod plan {
     pub use netsplit_core::model::Model;
     pub use netsplit_core::plan::case::Case;
-    pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, LinkLatency, Plan, RedisKind, schedule};
+    pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Delay, Latency, LinkLatency, Plan, RedisKind, schedule};
 }
 
 /// The history, network traffic and logs of a run.
 pub mod recording {
+    pub use netsplit_core::recording::log::{Log, LogLine};
     pub use netsplit_core::recording::{
         EarlyEnd, EarlyTermination, Exit, MonotonicReading, NodeFailure, Recording, StuckNode,
     };
@@ -123,6 +121,7 @@ pub mod registry {
 /// Renders a run as HTML, Markdown or terminal text.
 pub mod report {
     pub use netsplit_core::report::{Frequency, Report, TerminalOptions};
+    pub use netsplit_core::rerun_command::Launcher;
 }
 
 /// Reduces a failing plan to a minimal example.

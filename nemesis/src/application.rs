@@ -123,7 +123,6 @@ pub const NEW_ADDRESS: Nemesis = Nemesis {
 };
 
 /// Runs one scenario of faults per seed. The scenarios depend on the config, so the planner generates the schedule.
-#[doc(hidden)]
 pub const APPLICATION: Nemesis = Nemesis {
     name: "application",
     about: "aims a few faults at one service or link of your application, and at a different one for each seed",

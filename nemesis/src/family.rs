@@ -123,7 +123,6 @@ impl Family {
     }
 
     /// Returns whether the family `name` kills every process of a node, whatever the kind of node.
-    #[doc(hidden)]
     pub fn kills_nodes(name: &str) -> bool {
         Family::from_name(name)
             .is_some_and(|family| matches!(family, Family::Crash | Family::PowerLoss | Family::Amnesia))

@@ -31,74 +31,41 @@
 //! **Architecture invariant:** the nemesis sees only the state that a node publishes to its `InvariantMonitor`. Every
 //! step heals its own fault when it ends.
 
-#[doc(hidden)]
 pub mod application;
-#[doc(hidden)]
 pub mod chain;
-#[doc(hidden)]
 pub mod class;
-#[doc(hidden)]
 pub mod crash;
-#[doc(hidden)]
 pub mod depose;
-#[doc(hidden)]
 pub mod disk;
-#[doc(hidden)]
 pub mod disk_speeds;
 mod display;
-#[doc(hidden)]
 pub mod durations;
-#[doc(hidden)]
 pub mod each_node;
 mod episodes;
-#[doc(hidden)]
 pub mod family;
-#[doc(hidden)]
 pub mod fault;
-#[doc(hidden)]
 pub mod flapping;
-#[doc(hidden)]
 pub mod hooks;
-#[doc(hidden)]
 pub mod idle_periods;
-#[doc(hidden)]
 pub mod inject;
-#[doc(hidden)]
 pub mod interleave;
-#[doc(hidden)]
 pub mod leader;
 mod limits;
-#[doc(hidden)]
 pub mod message_faults;
-#[doc(hidden)]
 pub mod mid_message;
-#[doc(hidden)]
 pub mod mid_write;
-#[doc(hidden)]
 pub mod one_way;
-#[doc(hidden)]
 pub mod partition;
-#[doc(hidden)]
 pub mod pause;
-#[doc(hidden)]
 pub mod power;
-#[doc(hidden)]
 pub mod program_faults;
-#[doc(hidden)]
 pub mod single_host;
-#[doc(hidden)]
 pub mod skew;
-#[doc(hidden)]
 pub mod slow;
-#[doc(hidden)]
 pub mod step;
-#[doc(hidden)]
 pub mod swarm;
-#[doc(hidden)]
 pub mod swizzle;
-#[doc(hidden)]
 pub mod target;
-#[doc(hidden)]
 pub mod uneven_disks;
 
 use std::time::Duration;

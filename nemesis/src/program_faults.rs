@@ -9,7 +9,6 @@ use crate::family::Family;
 use crate::{Cluster, Fault, Target};
 
 /// A pattern that matches every fault that acts on a program or on one of its connections.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! program_fault {
     () => {
@@ -65,7 +64,6 @@ pub const MAX_NAME_BYTES: usize = 200;
 pub const PARTIAL: &str = "partial";
 
 /// Returns whether the `request` of a [`Fault::Call`] starts with [`PARTIAL`], and the name of the request.
-#[doc(hidden)]
 pub fn split_partial(request: &str) -> (bool, &str) {
     match request.split_once(' ').unwrap_or((request, "")) {
         (PARTIAL, name) => (true, name),
@@ -80,7 +78,6 @@ impl Fault {
     }
 
     /// Returns `true` if the fault acts on a program or on one of its connections, instead of a machine or a link.
-    #[doc(hidden)]
     pub fn acts_on_program(&self) -> bool {
         matches!(self, program_fault!())
     }
@@ -92,7 +89,6 @@ impl Fault {
     }
 
     /// Returns the nodes at the other end of the connections that the fault affects. An empty list means every node.
-    #[doc(hidden)]
     pub fn peers(&self) -> &[String] {
         match self {
             Fault::Reset { peers, .. } | Fault::BlackHole { peers, .. } | Fault::Call { to: peers, .. } => peers,
@@ -128,7 +124,6 @@ impl Fault {
     }
 
     /// Describes a program fault as a noun phrase. `subject` names the targets. The text is part of the digest.
-    #[doc(hidden)]
     pub fn describe_program_fault(&self, subject: &str) -> String {
         let peers = if self.peers().is_empty() { "any node".to_owned() } else { self.peers().join(" or ") };
         let connections = |connection: &Option<u32>| {

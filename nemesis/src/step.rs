@@ -31,7 +31,6 @@ pub type Schedule = Vec<Step>;
 
 impl Step {
     /// Returns the latest possible start time in milliseconds, for a main phase that ends at `phase_end_ms`.
-    #[doc(hidden)]
     pub fn latest_start_ms(&self, phase_end_ms: u64) -> u64 {
         if self.mid_sync { self.at_ms.midpoint(self.clamped_end_ms(phase_end_ms)) } else { self.at_ms }
     }
@@ -39,7 +38,6 @@ impl Step {
     /// Returns a copy that starts at `at_ms`, the time at which the step actually began in a run. The end time is
     /// unchanged.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_actual_start(&self, at_ms: u64) -> Step {
         Step { at_ms, lasts_ms: self.ends_ms().saturating_sub(at_ms), mid_sync: false, ..self.clone() }
     }
@@ -53,7 +51,6 @@ impl Step {
     /// ends at `phase_end_ms`.
     ///
     /// Most faults have a single interval. A fault that flaps or is resampled has one interval per period.
-    #[doc(hidden)]
     pub fn active_intervals(&self, phase_end_ms: u64) -> Vec<(u64, u64)> {
         let until_ms = self.clamped_end_ms(phase_end_ms);
         let Some((active_ms, period_ms)) = self.fault.duty_cycle_ms() else { return vec![(self.at_ms, until_ms)] };
@@ -65,7 +62,6 @@ impl Step {
     }
 
     /// Returns the number of intervals in [`Step::active_intervals`].
-    #[doc(hidden)]
     pub fn active_interval_count(&self, phase_end_ms: u64) -> u64 {
         let lasts_ms = self.clamped_end_ms(phase_end_ms) - self.at_ms;
         self.fault.duty_cycle_ms().map_or(1, |(_, period_ms)| lasts_ms.div_ceil(period_ms))

@@ -6,7 +6,6 @@ use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::system::parameters::Design;
 
 use self::derived::Entry::{self, Correct, Flawed};
-#[doc(hidden)]
 pub use self::derived::FLAWS;
 use self::derived::systems;
 use crate::system::System;

@@ -32,7 +32,6 @@
 //! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the clock,
 //! the disk and the network only through [`node::Node`].
 
-#[doc(hidden)]
 pub mod broken_nodes;
 pub mod catalog;
 pub mod groups;
@@ -50,9 +49,8 @@ pub mod shortener;
 pub mod supervisor;
 pub mod system;
 
-use netsplit_runtime::sync;
 #[cfg(test)]
 use netsplit_runtime::test_cluster;
-use netsplit_runtime::{annotations, redis};
+use netsplit_runtime::{annotations, redis, sync};
 #[doc(no_inline)]
 pub use netsplit_runtime::{drop_in, net, node};

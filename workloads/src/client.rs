@@ -33,25 +33,21 @@ pub trait Client {
     }
 
     /// Like [`Client::prepare`], for an operation of the setup.
-    #[doc(hidden)]
     fn prepare_setup<'a>(&'a mut self, _op: &'a Op) -> LocalBoxFuture<'a, bool> {
         Box::pin(std::future::ready(true))
     }
 
     /// Returns whether a final operation applies to `node`.
-    #[doc(hidden)]
     fn can_send(&self, _node: &str, _op: &Op) -> bool {
         true
     }
 
     /// Returns the value to record for the invocation of `op`.
-    #[doc(hidden)]
     fn invocation_value(&mut self, op: &Op) -> Value {
         op.value()
     }
 
     /// Returns the value to record for `op`, which has just ended with an error.
-    #[doc(hidden)]
     fn failure_value(&self, op: &Op) -> Value {
         op.value()
     }

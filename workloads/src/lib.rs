@@ -34,62 +34,38 @@
 //!
 //! **Architecture invariant:** operations are generated from the plan's seed. They never depend on events in the run.
 
-#[doc(hidden)]
 pub mod aba;
-#[doc(hidden)]
 pub mod append;
-#[doc(hidden)]
 pub mod bids;
-#[doc(hidden)]
 pub mod children;
-#[doc(hidden)]
 pub mod claim;
 pub mod client;
-#[doc(hidden)]
 pub mod counter;
-#[doc(hidden)]
 pub mod crowd;
 pub mod guarantee;
-#[doc(hidden)]
 pub mod job;
 mod lasting;
-#[doc(hidden)]
 pub mod lifecycle;
-#[doc(hidden)]
 pub mod link_api;
-#[doc(hidden)]
 pub mod load;
-#[doc(hidden)]
 pub mod lock;
-#[doc(hidden)]
 pub mod mail;
 pub mod mutex;
-#[doc(hidden)]
 pub mod names;
 pub mod objects;
 pub mod op;
-#[doc(hidden)]
 pub mod ping;
-#[doc(hidden)]
 pub mod presence;
 pub mod queue;
-#[doc(hidden)]
 pub mod quiet;
 pub mod read_write;
-#[doc(hidden)]
 pub mod register;
-#[doc(hidden)]
 pub mod retarget;
-#[doc(hidden)]
 pub mod set;
-#[doc(hidden)]
 pub mod set_rmw;
-#[doc(hidden)]
 pub mod siblings;
-#[doc(hidden)]
 pub mod swap;
 mod transaction;
-#[doc(hidden)]
 pub mod words;
 
 use std::time::Duration;
@@ -164,7 +140,6 @@ pub struct Workload {
 impl Workload {
     /// Returns the operations' data type, or `None` if they cannot reveal a lost write. A workload declares this through
     /// its checkers, so a workload that adapts an existing workload inherits its data type.
-    #[doc(hidden)]
     pub fn data_type(&self) -> Option<DataType> {
         let checkers = (self.checkers)(ConsistencyGuarantee { level: Level::Eventual, settled_from: 0 });
         checkers.iter().find_map(|checker| checker.data_type())

@@ -52,7 +52,6 @@ impl Op {
     }
 
     /// Returns the name of the request, which is the same in the main phase and in the [quiet phase](crate::quiet).
-    #[doc(hidden)]
     pub fn request(&self) -> &str {
         request_name(&self.f)
     }
@@ -217,7 +216,6 @@ pub fn read_all_keys(scripts: &[Script]) -> Vec<Op> {
 }
 
 /// Returns the operations of all scripts in the order of their planned times.
-#[doc(hidden)]
 pub fn in_planned_order(scripts: &mut [Script]) -> impl Iterator<Item = &mut Op> {
     let mut planned_ops: Vec<&mut PlannedOp> = scripts.iter_mut().flatten().collect();
     planned_ops.sort_by_key(|planned_op| planned_op.at_ms);

@@ -29,7 +29,6 @@ pub const PRESENCE: Workload = Workload {
 };
 
 /// The faults and exit events that kill a node's members along with the node.
-#[doc(hidden)]
 pub const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
 
 /// The number of groups.

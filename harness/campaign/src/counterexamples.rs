@@ -2,7 +2,6 @@
 //! the same result on every machine.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
 use crate::judge::Signature;
 use crate::pipeline::Trial;
@@ -21,16 +20,16 @@ pub fn shrink_bounded(
 ) -> Result<ShrinkResult, ShrinkError> {
     let candidates_tried = AtomicUsize::new(0);
     let options = Options {
-        jobs: 1,
-        budget: Duration::MAX,
         stop: &|| candidates_tried.fetch_add(1, Ordering::Relaxed) >= max_candidates || should_stop(),
-        progress: &|_, _| (),
+        ..Options::default()
     };
     shrink(trial, signature, &options)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::plan::Config;
     use crate::plan::case::Case;

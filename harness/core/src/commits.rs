@@ -20,7 +20,6 @@ pub fn current_commit(dir: &Path) -> Option<String> {
 
 /// Returns the SHA-256 of the uncommitted changes to the tracked files of the repository around `dir`. Env files are
 /// left out, because they hold passwords.
-#[doc(hidden)]
 pub fn changes_digest(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["diff-index", "--patch", "--binary", "--full-index", "HEAD", "--", ":/"]).current_dir(dir);
@@ -37,7 +36,6 @@ pub fn is_tracked(file: &Path) -> bool {
 }
 
 /// Returns whether the repository around the working directory ignores `file`, so that a fresh clone lacks it.
-#[doc(hidden)]
 pub fn is_ignored(file: &Path) -> bool {
     let mut git = Command::new("git");
     git.args(["check-ignore", "--quiet", "--"]).arg(file);
@@ -57,7 +55,6 @@ pub fn log_since(commit: &str) -> Vec<String> {
 }
 
 /// Like [`log_since`], but ends at the commit `last`.
-#[doc(hidden)]
 pub fn log_between(commit: &str, last: &str) -> Vec<String> {
     parse_hash(last).and_then(|last| log(commit, last)).unwrap_or_default()
 }

@@ -115,7 +115,7 @@ impl Values {
 
 impl From<&Node> for Values {
     fn from(node: &Node) -> Values {
-        Values { parameters: node.parameters(), node_count: node.peers.len() + 1 }
+        Values { parameters: node.parameters, node_count: node.peers.len() + 1 }
     }
 }
 

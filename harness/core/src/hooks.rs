@@ -1,7 +1,7 @@
 //! Finds the thresholds, marks and actions that a system's code declares with [`netsplit_runtime::hooks`].
 //!
-//! A plan lists each small threshold among its nemeses, as in `crash,snapshot-entries=5`. The system keeps its name, so
-//! a finding has the same signature whatever the thresholds of its run.
+//! A plan has a field for its small thresholds. The system keeps its name, so a
+//! finding has the same signature whatever the thresholds of its run.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -11,7 +11,7 @@ use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_runtime::catalog::{Catalog, FlawedVariant};
 use netsplit_runtime::hooks::{Hook, HookKind};
 use netsplit_runtime::system::System;
-use netsplit_runtime::system::parameters::{Domain, Parameter, Value};
+use netsplit_runtime::system::parameters::{Domain, Parameter};
 
 /// The largest value that a system's name can give to a threshold.
 const MAX_THRESHOLD: usize = 1 << 30;
@@ -35,7 +35,7 @@ pub struct Threshold {
     pub parameter: Parameter,
     /// The nemesis with which a seed chooses the small value. Its name has the form `NAME=VALUE`.
     pub nemesis: Nemesis,
-    pub(crate) small: Value,
+    pub(crate) small: usize,
 }
 
 impl Hooks {
@@ -79,11 +79,6 @@ impl Threshold {
             default: usual.to_string().leak(),
         };
         let nemesis = Nemesis { name: format!("{name}={small}").leak(), ..THRESHOLDS };
-        Threshold { parameter, nemesis, small: Value::Count(small) }
-    }
-
-    /// Returns whether the comma-separated `nemeses` make this threshold small.
-    pub(crate) fn is_small_in(&self, nemeses: &str) -> bool {
-        nemeses.split(',').any(|name| name == self.nemesis.name)
+        Threshold { parameter, nemesis, small }
     }
 }

@@ -61,7 +61,6 @@ pub mod judge;
 pub mod model;
 pub mod notice;
 pub mod optional_step;
-#[doc(hidden)]
 pub mod output_dir;
 pub mod pause;
 pub mod pipeline;
@@ -74,7 +73,6 @@ pub mod report;
 pub mod rerun_command;
 pub mod run_files;
 pub mod selection;
-#[doc(hidden)]
 pub mod settings;
 pub mod shrink;
 pub mod simulate;
@@ -83,7 +81,6 @@ pub mod system_name;
 pub mod text;
 mod trial;
 pub mod untrusted;
-#[doc(hidden)]
 pub mod variant;
 
 // The extended suite shares some test files, which therefore name this crate.

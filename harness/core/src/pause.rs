@@ -46,7 +46,7 @@ impl Outages {
 }
 
 /// Returns the longest pause of the main phase, for clients that avoid a node while it is down.
-pub(crate) fn of_run(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Duration {
+pub fn of_run(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Duration {
     let outages = Outages::new(case, recording, Duration::ZERO);
     let operations: Vec<_> = operations.iter().copied().filter(|request| !outages.divert(request)).collect();
     longest_pause(&operations, &case.main_phase())

@@ -1,29 +1,33 @@
-//! Takes one plan through every stage of a run. `netsplit run` calls [`run`] once for each seed.
+//! The stages of a run, in their order. Every command and every test is made of these steps.
 //!
-//! A search, such as shrinking, needs no reports. It calls [`Trial::outline`], which returns the verdict.
+//! ```text
+//! Config ─(seed)─▶ Case ─▶ Recording ─▶ Trial ─▶ shrink ─▶ Trial ─▶ Report ─▶ files
+//! ```
+//!
+//! | Step | Function |
+//! |---|---|
+//! | Plan | [`Case::generate`] |
+//! | Simulate, check and judge | [`run`], or [`Trial::run`] and [`Trial::outline`] if a search needs only the verdict |
+//! | Shrink | [`shrink`](crate::shrink::shrink) |
+//! | Report | [`save`], or [`Trial::write`] for a run that has recorded everything |
 
 use std::io;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::path::Path;
 
 use crate::capsule::OutputFiles;
-use crate::judge::assessment::Assessment;
 use crate::judge::{Results, Run};
-use crate::pause;
 use crate::plan::case::Case;
-use crate::run_files::{ReportRequest, data_files, files_without_reports};
+pub use crate::run_files::Contents;
 use crate::simulate::{self, UnfinishedRun};
-pub use crate::trial::{Frequency, Trial};
+pub use crate::trial::Trial;
 
-/// Simulates, checks, judges and reports one run.
+/// Simulates, checks and judges one run.
 ///
 /// `case` is its plan, which lists every request and every fault before anything runs. [`Case::generate`] derives a plan from
 /// a seed, and the [exhaustive search](crate::exhaustive) derives one from each placement of a fault.
-pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
-    let dir = command.directory(&case);
-
+pub fn run(case: Case) -> Result<Trial, UnfinishedRun> {
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
-    let recording = simulate::run_outline(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
+    let recording = simulate::run_outline(&case)?;
 
     // Check: the checkers search the history for violations of the model that the run's contract names.
     let run = Run::new(&case, &recording);
@@ -36,64 +40,27 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     // The assessment adds the anomalies that the design allows, the results under other models, and the opinion of
     // porcupine-rs.
     let assessment = run.assess(&results);
-    let success_percent = run.main_phase.success_percent();
-    let longest_pause = pause::of_run(&case, &recording, &run.main_phase.operations);
 
-    let mut trial = Trial { case, recording, results };
+    let mut trial = Trial::new(case, recording, results);
+    trial.conclusions.assessment = assessment.into();
+    Ok(trial)
+}
 
-    let save = |trial: &Trial, files: io::Result<OutputFiles>| {
-        files.and_then(|files| command.save(trial, &dir, &files)).map_err(|error| RunError::Report(dir.clone(), error))
-    };
+/// Passes the files of a trial from [`run`] to `write`, which stores them in `dir`.
+///
+/// A failure is saved first, and then replayed to record what each node held and sent. Its verdict therefore survives if
+/// the replay or the report runs out of memory.
+pub fn save(
+    trial: &mut Trial,
+    dir: &Path,
+    contents: Contents,
+    mut write: impl FnMut(&OutputFiles) -> io::Result<()>,
+) -> io::Result<()> {
+    trial.case.deployment.approve_replays();
 
-    // Report: the files present these results. A failure is saved first, and then replayed to record what each node held
-    // and sent.
     if !trial.signatures().is_empty() {
-        save(&trial, files_without_reports(&trial, &assessment, command.redis_version()))?;
+        write(&trial.files(dir, Contents::Evidence)?)?;
         trial.add_details();
     }
-    let files = if command.wants_reports(&trial.case, &trial.results) {
-        ReportRequest::new(&trial, &assessment, &dir).files(command.redis_version())
-    } else {
-        data_files(&trial, &assessment, command.redis_version())
-    };
-    save(&trial, files)?;
-
-    Ok(SavedTrial { trial, assessment, success_percent, longest_pause, dir })
-}
-
-/// The choices that the command line makes for its runs.
-pub trait Command {
-    /// Returns the directory for the files of a run.
-    fn directory(&self, case: &Case) -> PathBuf;
-
-    /// Returns whether a run gets all of its files, or only those from which the others can be regenerated.
-    fn wants_reports(&self, case: &Case, results: &Results) -> bool;
-
-    /// Returns the version of the real Redis server, if the runs use one.
-    fn redis_version(&self) -> Option<&str>;
-
-    /// Stores the files of a run in `dir`.
-    fn save(&self, trial: &Trial, dir: &Path, files: &OutputFiles) -> io::Result<()>;
-}
-
-/// A run that has passed through every stage.
-pub struct SavedTrial {
-    /// The plan, the recording and the verdict.
-    pub trial: Trial,
-    /// What the verdict means.
-    pub assessment: Assessment,
-    /// The share of the main phase's operations that succeeded.
-    pub success_percent: usize,
-    /// The longest time in which no read, or no other request, succeeded.
-    pub longest_pause: Duration,
-    /// The directory that has the run's files.
-    pub dir: PathBuf,
-}
-
-/// The stage that failed, with the run's directory.
-pub enum RunError {
-    /// The run did not finish.
-    Simulate(PathBuf, Box<UnfinishedRun>),
-    /// The files could not be written.
-    Report(PathBuf, io::Error),
+    write(&trial.files(dir, contents)?)
 }

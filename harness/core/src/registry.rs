@@ -17,7 +17,7 @@ use crate::hooks::Hooks;
 use crate::model::Model;
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{did_you_mean, find_by_name, format_names, resolve_fault_alias};
-use crate::system_name::SystemName;
+use crate::system_name::{SystemName, split_model};
 use crate::variant::{Variant, suggest_colons};
 
 /// The error returned when a system lacks a capability that a workload needs.
@@ -117,7 +117,6 @@ impl Registry {
 
     /// Replaces all systems with `system`, whose name may have parameters.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_only_system(self, system: &'static System) -> Registry {
         self.modify(|tables| {
             tables.systems = vec![system];
@@ -143,7 +142,6 @@ impl Registry {
     }
 
     /// Returns the listed systems that are not built in.
-    #[doc(hidden)]
     pub fn own_systems(&self) -> impl Iterator<Item = &'static System> {
         let is_builtin = |name| Catalog::linked().systems.iter().any(|system| system.name == name);
         self.0.systems.iter().copied().filter(move |system| !is_builtin(system.name))
@@ -200,7 +198,6 @@ impl Registry {
     }
 
     /// Returns the kind of the nodes of this registry's systems.
-    #[doc(hidden)]
     pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
         self.deployment().node_kind()
     }
@@ -237,7 +234,6 @@ impl Registry {
     }
 
     /// Returns the nemeses that have a row in the comparison of systems, including user-defined nemeses.
-    #[doc(hidden)]
     pub fn comparison_nemeses(&self) -> Vec<&'static Nemesis> {
         self.nemeses_except(&[Role::Variant, Role::Standalone])
     }
@@ -256,20 +252,17 @@ impl Registry {
     }
 
     /// Returns the design whose parameters the system with this name has, besides the common parameters.
-    #[doc(hidden)]
     pub fn design(&self, system: &str) -> Option<&'static Design> {
         self.0.designs.iter().find(|design| design.system == system).copied()
     }
 
     /// Returns the thresholds, marks and actions of `system`. Real programs have none.
-    #[doc(hidden)]
     pub fn hooks(&self, system: &System) -> &'static Hooks {
         const NO_HOOKS: &Hooks = &Hooks { thresholds: Vec::new(), marks: Vec::new(), actions: Vec::new() };
         if self.node_kind().settings().has_parameters { Hooks::of(system) } else { NO_HOOKS }
     }
 
     /// Returns the full name of the variant that the preset with this name stands for.
-    #[doc(hidden)]
     pub fn preset(&self, name: &str) -> Option<String> {
         self.0.designs.iter().find_map(|design| {
             let (_, parameters) = design.presets.iter().find(|(preset, _)| *preset == name)?;
@@ -284,7 +277,6 @@ impl Registry {
     }
 
     /// Resolves a name with or without parameters, for a cluster of `node_count` nodes if that number is known.
-    #[doc(hidden)]
     pub fn variant(&self, name: &str, node_count: Option<usize>) -> Result<Variant, UnknownNameError> {
         let registered = self.find_system(name);
         // A user's own system can have a colon in its name.
@@ -294,8 +286,11 @@ impl Registry {
         }
         let parts = SystemName::parse(name);
         // A model is not part of a variant, so a name that has one is unknown.
-        let (base_name, assignments) =
-            if is_plain || parts.model.is_some() { (name, Vec::new()) } else { (parts.base, parts.assignments()) };
+        let (base_name, assignments) = if is_plain || split_model(name).1.is_some() {
+            (name, Vec::new())
+        } else {
+            (parts.base, parts.assignments())
+        };
         let base = registered.map_or_else(|| self.registered_system(base_name), Ok)?;
         let variant = Variant::new(base, self.design(base_name), &assignments, node_count).map_err(|reason| {
             let hint = self.preset(base_name).map(|variant| format!(". `{base_name}` is a preset for `{variant}`"));
@@ -349,7 +344,6 @@ impl Registry {
     }
 
     /// Rewrites a list of nemeses in the form that plans store: `partition+kill` becomes `partition,crash`.
-    #[doc(hidden)]
     pub fn normalize_nemeses(&self, names: &str) -> Result<String, UnknownNameError> {
         Ok(self.parse_nemesis_list(names)?.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","))
     }

@@ -100,7 +100,6 @@ impl Launcher {
 
     /// Returns the command that bisects the failure in `dir`. A program that Cargo runs contains the system under test, so
     /// it must be rebuilt at each commit.
-    #[doc(hidden)]
     pub fn bisect_command(&self, dir: &Path) -> String {
         let command = self.command(&format!("bisect {}", path_argument(dir)));
         let Launcher::Program(program) = self else { return command };

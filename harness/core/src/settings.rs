@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use netsplit_runtime::node::majority;
+use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{Design, Domain, Parameter, Parameters, Value};
 
 use crate::registry::Registry;
-use crate::system_name::SystemName;
 use crate::variant::parse_value;
 
 /// The settings of a variant.
@@ -32,12 +32,14 @@ pub struct Setting {
 }
 
 impl VariantSettings {
-    /// Returns the settings of the variant `name` in a cluster of `node_count` nodes, or `None` if it has no design.
-    pub fn new(registry: &Registry, name: &str, node_count: usize) -> Option<VariantSettings> {
-        let base = SystemName::parse(name).base;
-        let name = registry.preset(base).map_or(name.to_owned(), |preset| name.replacen(base, &preset, 1));
-        let design = registry.design(SystemName::parse(&name).base)?;
-        let given = registry.variant(&name, Some(node_count)).map_or_default(|variant| variant.parameters);
+    /// Returns the settings of `system` in a cluster of `node_count` nodes, or `None` if it has no design.
+    pub fn new(registry: &Registry, system: &System, node_count: usize) -> Option<VariantSettings> {
+        let base = system.base_name();
+        let name =
+            registry.preset(base).map_or(system.name.to_owned(), |preset| system.name.replacen(base, &preset, 1));
+        let variant = registry.variant(&name, Some(node_count)).ok()?;
+        let design = registry.design(variant.system.base_name())?;
+        let given = variant.parameters;
 
         let mut values = Vec::new();
         for parameter in design.parameters {

@@ -12,30 +12,24 @@ const MODEL_SEPARATOR: char = '@';
 
 /// The parts of a system's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SystemName<'a> {
     /// The registered system, such as `quorum`.
     pub base: &'a str,
-    /// The system with its parameters, such as `quorum:r=1:w=3`.
-    pub variant: &'a str,
-    /// The model that was chosen in place of the system's own guarantee.
-    pub model: Option<Model>,
+    parameters: Option<&'a str>,
 }
 
 impl<'a> SystemName<'a> {
-    /// Splits `text` into its parts. A suffix that is not a model belongs to the name.
+    /// Splits `text` into its parts.
     pub fn parse(text: &'a str) -> SystemName<'a> {
-        let (prefix, suffix) = text.rsplit_once(MODEL_SEPARATOR).unwrap_or_default();
-        let model = Model::from_word(suffix);
-
-        let variant = if model.is_some() { prefix } else { text };
-        let base = variant.split(PARAMETER_SEPARATOR).next().unwrap_or_default();
-        SystemName { base, variant, model }
+        match text.split_once(PARAMETER_SEPARATOR) {
+            Some((base, parameters)) => SystemName { base, parameters: Some(parameters) },
+            None => SystemName { base: text, parameters: None },
+        }
     }
 
     /// Returns the parameters, each as `name=value`.
     pub fn assignments(self) -> Vec<&'a str> {
-        self.variant.split(PARAMETER_SEPARATOR).skip(1).collect()
+        self.parameters.map_or_default(|parameters| parameters.split(PARAMETER_SEPARATOR).collect())
     }
 }
 
@@ -47,6 +41,13 @@ pub fn with_model(variant: &str, model: Option<Model>) -> String {
     }
 }
 
+/// Reverses [`with_model`]. A suffix that is not a model belongs to the name.
+pub fn split_model(text: &str) -> (&str, Option<Model>) {
+    let (variant, suffix) = text.rsplit_once(MODEL_SEPARATOR).unwrap_or_default();
+    let model = Model::from_word(suffix);
+    (if model.is_some() { variant } else { text }, model)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -54,9 +55,7 @@ mod tests {
     #[test]
     fn only_a_model_is_split_from_a_name() {
         let text = with_model("quorum:r=1", Some(Model::Durable));
-        let name = SystemName::parse(&text);
-        assert_eq!(name, SystemName { base: "quorum", variant: "quorum:r=1", model: Some(Model::Durable) });
-        assert_eq!(name.assignments(), ["r=1"]);
-        assert_eq!(SystemName::parse("store@home").variant, "store@home");
+        assert_eq!(split_model(&text), ("quorum:r=1", Some(Model::Durable)));
+        assert_eq!(split_model("store@home"), ("store@home", None));
     }
 }

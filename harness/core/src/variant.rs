@@ -240,7 +240,6 @@ impl Variant {
     }
 
     /// Returns the `appendfsync` setting of the Redis host, if the system has such a host.
-    #[doc(hidden)]
     pub fn appendfsync(&self) -> Option<AppendFsync> {
         self.system.redis.map(|policy| AppendFsync::of_host(policy, self.parameters))
     }

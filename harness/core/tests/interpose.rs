@@ -6,6 +6,7 @@
     clippy::disallowed_types,
     reason = "these are what the module makes deterministic"
 )]
+#![expect(clippy::unwrap_used, reason = "the helpers of these tests may panic")]
 
 use std::collections::HashSet;
 use std::sync::{Condvar, Mutex};

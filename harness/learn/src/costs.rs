@@ -95,7 +95,7 @@ fn plan_writes(system: &str, registry: &Registry, latency: LinkLatency, measured
 
     let mut case = Case::generate(0, &config, registry).ok()?;
     let Case { plan, workload, .. } = &mut case;
-    plan.finale.clear();
+    plan.clear_final_ops();
     plan.quiet_ms = 0;
     if !plan.scripts.iter().flatten().all(|request| (workload.pure)(&request.op)) {
         plan.scripts.iter_mut().for_each(|script| script.retain(|request| !(workload.pure)(&request.op)));

@@ -44,6 +44,7 @@ mod placeholder_client;
 mod plan;
 mod program_output;
 pub mod project;
+pub mod redis_server;
 mod regressions;
 mod report;
 mod requests;

@@ -104,9 +104,9 @@ pub(crate) fn file_digests(cluster: Option<&ProgramCluster>, files_read: &[PathB
 /// Returns the log, followed by the crashes and their backtraces.
 pub fn log_with_crashes(recording: &Recording) -> String {
     if recording.crashes().is_empty() {
-        return recording.log.clone();
+        return recording.log.to_string();
     }
-    recording.log.clone() + &format_log_section(recording.crashes())
+    recording.log.to_string() + &format_log_section(recording.crashes())
 }
 
 /// Returns whether the capsule from `path` needs a project or a config file that is not here.

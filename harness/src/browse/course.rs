@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use maud::{Html, html};
-
 use netsplit_learn::lessons;
 
 /// A self-study exercise with a model answer.
@@ -97,7 +96,6 @@ pub(super) fn render_section() -> Html {
 }
 
 /// Returns the command of each exercise, so that a test can compare the answers with actual runs.
-#[doc(hidden)]
 pub fn exercise_commands() -> [&'static str; 4] {
     EXERCISES.map(|exercise| exercise.command)
 }

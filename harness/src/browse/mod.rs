@@ -24,5 +24,4 @@ pub mod serve;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use course::exercise_commands;

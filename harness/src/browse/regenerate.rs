@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
 use netsplit_core::capsule::Capsule;
-use netsplit_core::pipeline::Trial;
+use netsplit_core::pipeline::{Contents, Trial};
 use netsplit_core::registry::Registry;
 use netsplit_programs::ProgramRegistry;
 
@@ -42,7 +42,7 @@ fn replay_and_render(dir: &Path) -> Result<Vec<u8>, Box<dyn std::error::Error>> 
         return Err("the replay differs from the recorded run".into());
     }
 
-    let files = trial.files(dir, capsule.redis_version.as_deref(), None)?;
+    let files = trial.files(dir, Contents::Reports)?;
     let (_, page) = files.into_iter().find(|(name, _)| *name == REPORT_FILE).ok_or("the replay produced no report")?;
     Ok(page)
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use netsplit_core::judge::{Overall, Results, total_operations};
-use netsplit_core::system_name::SystemName;
+use netsplit_core::system_name::split_model;
 use netsplit_core::untrusted;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -153,7 +153,7 @@ pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
     Ok(Run {
         folder: name.to_owned(),
-        system: sanitize_name(SystemName::parse(&plan.system).variant),
+        system: sanitize_name(split_model(&plan.system).0),
         workload: sanitize_name(&plan.workload),
         nemesis: sanitize_name(&plan.nemesis),
         seed: plan.seed,

@@ -20,7 +20,7 @@ fn write_run(root: &Path, dir: &str, system: &str) {
     let time_limit = Duration::from_secs(2);
     let config = Config { system: system.into(), nemesis: "none".into(), time_limit, ..Config::default() };
     let trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
-    trial.write(&root.join(dir), None).unwrap();
+    trial.write(&root.join(dir)).and_then(|()| netsplit_core::capsule::update_latest_link(&root.join(dir))).unwrap();
 }
 
 /// Creates a directory that contains one valid run and one invalid run.
@@ -200,7 +200,7 @@ fn generates_a_missing_report_on_request() {
     let trial =
         Trial::run(Capsule::read(&run_dir.join("capsule.json"), &Registry::builtin().with_programs()).unwrap().1)
             .unwrap();
-    trial.write(&run_dir, None).unwrap();
+    trial.write(&run_dir).and_then(|()| netsplit_core::capsule::update_latest_link(&run_dir)).unwrap();
     let original_report = std::fs::read_to_string(run_dir.join("report.html")).unwrap();
     std::fs::remove_file(run_dir.join("report.html")).unwrap();
     let get = |target: &str| http_get(root.path(), target, "localhost");

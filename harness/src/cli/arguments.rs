@@ -49,9 +49,8 @@ pub(super) fn split_systems(lists: &[String]) -> Vec<String> {
             continue;
         }
         for name in list.split(',').map(str::trim) {
-            let is_parameter = SystemName::parse(name).base.contains('=');
             match names.last_mut() {
-                Some(previous) if is_parameter => *previous = format!("{previous} {name}"),
+                Some(previous) if starts_with_parameter(name) => *previous = format!("{previous} {name}"),
                 _ => names.push(name.to_owned()),
             }
         }
@@ -159,4 +158,9 @@ pub(super) fn with_default(default: &'static str) -> impl FnOnce(Arg) -> Arg {
         let help = format!("{} [default: {default}]", argument.get_help().expect("every argument has help"));
         argument.help(help)
     }
+}
+
+/// Returns whether `text` starts with an assignment instead of a system, because a wrong separator has split a name.
+pub(super) fn starts_with_parameter(text: &str) -> bool {
+    SystemName::parse(text).base.contains('=')
 }

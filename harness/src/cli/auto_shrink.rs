@@ -5,13 +5,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use netsplit_core::capsule;
 use netsplit_core::judge::Signature;
-use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::pipeline::Trial;
-use netsplit_core::run_files::ReportRequest;
 use netsplit_core::shrink::{
-    Options, READABLE_OPERATIONS, ShrinkError, ShrinkResult, Size, search_limits, shrink_within, work,
+    Options, READABLE_OPERATIONS, ShrinkError, ShrinkResult, Size, search_limits, shrink, work,
 };
 use serde_json::{Value, json};
 
@@ -32,8 +29,6 @@ pub(super) struct ShrunkRun {
     pub(super) original_size: Size,
     /// The result of shrinking.
     pub(super) shrunk: ShrinkResult,
-    /// The assessment of the shrunk run.
-    pub(super) assessment: Assessment,
     /// The directory that contains the shrunk run's files.
     pub(super) dir: PathBuf,
 }
@@ -41,7 +36,7 @@ pub(super) struct ShrunkRun {
 /// Returns one shrunk run for each kind of finding, starting with the most severe and then the smallest. A run that
 /// cannot be shrunk is omitted from the result, but its finding is still valid.
 pub(super) fn shrink_each_finding(finished_runs: &[FinishedRun], batch: &Batch<'_>) -> Result<Vec<ShrunkRun>> {
-    let failures = finished_runs.iter().filter_map(|run| run.failure.as_ref()).map(|(trial, _)| trial);
+    let failures = finished_runs.iter().filter_map(|run| run.failure.as_ref());
     let mut runs: Vec<&Trial> =
         failures.filter(|trial| batch.shrink_failures && !trial.case.is_nondeterministic()).collect();
     runs.sort_by_key(|trial| Reverse(trial.results.overall));
@@ -80,12 +75,9 @@ pub(super) fn shrink_each_finding(finished_runs: &[FinishedRun], batch: &Batch<'
 
         let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
         let dir = batch.out_dir.join(format!("{}{anomaly_suffix}-shrunk", batch.dir_name(&shrunk.trial.case)));
-        let assessment = shrunk.trial.assess();
-
         // Leave `latest` pointing at the original run, because scripts read its files.
-        let files = ReportRequest::new(&shrunk.trial, &assessment, &dir).files(batch.redis_version.as_deref());
-        files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
-        shrunk_runs.push(ShrunkRun { original_size: Size::from_plan(&trial.case), shrunk, assessment, dir });
+        shrunk.trial.write(&dir).map_err(|error| write_error(&dir, &error))?;
+        shrunk_runs.push(ShrunkRun { original_size: Size::from_plan(&trial.case), shrunk, dir });
     }
     Ok(shrunk_runs)
 }
@@ -100,10 +92,9 @@ pub(super) fn shrink_with_progress(
     with_progress("shrinking", |display| {
         let progress = &|size: &Size, run_count: usize| display.update(size, run_count, is_slow);
         progress(&Size::from_plan(&trial.case), 0);
-        let options = Options { jobs, budget, stop: &interrupt::stop_requested, progress };
-        let mut shrunk = shrink_within(trial, signature, &options, max_work)?;
-        shrunk.trial.results.put_first(signature);
-        Ok(shrunk)
+        let options =
+            Options { jobs, budget, max_work, stop: &interrupt::stop_requested, progress, ..Options::default() };
+        shrink(trial, signature, &options)
     })
 }
 

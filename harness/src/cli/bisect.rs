@@ -237,7 +237,7 @@ fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -
             path.display()
         )));
     }
-    regressions::save(capsule_copy, path, capsule, &trial)
+    regressions::save(capsule_copy, path, &capsule, &trial)
         .map(drop)
         .map_err(|error| CliError::internal(format!("{}: {error}", capsule_copy.display())))
 }

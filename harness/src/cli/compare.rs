@@ -404,7 +404,7 @@ fn jobs_error(error: JobsError<MeasureError>, subject: &str) -> CliError {
 /// Writes a run on which the two checkers disagree, and returns the error that names its directory.
 fn keep_disputed_run(trial: &Trial, out_dir: &Path) -> CliError {
     let dir = out_dir.join(netsplit_core::capsule::run_dir_name(&trial.case));
-    match trial.write(&dir, None) {
+    match trial.write(&dir).and_then(|()| netsplit_core::capsule::update_latest_link(&dir)) {
         Ok(()) => CliError::internal(format!("{DISAGREEMENT} with the files in {}", dir.display())),
         Err(error) => write_error(&dir, &error),
     }

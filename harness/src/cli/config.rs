@@ -293,7 +293,7 @@ impl PlanSource {
         // Omit `--unclaimed-faults`, which applies only to the swarm nemesis.
         let flags = Config { beyond: false, ..self.config_for_seed(case.seed) }.non_default_flags(&self.registry);
         let mut system = case.system.name.to_owned();
-        system.extend(case.small_thresholds().iter().flat_map(|threshold| [":", threshold.nemesis.name]));
+        system.extend(case.thresholds.iter().map(|(name, value)| format!(":{name}={value}")));
         let (system, workload) = (case.system_flags(&system), case.workload.name);
         let args = format!("run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed);
         Launcher::current().command(&args)

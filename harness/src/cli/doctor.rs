@@ -7,11 +7,10 @@ use std::time::Duration;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::redis_server;
-use netsplit_programs::ProgramRegistry;
 use netsplit_programs::config_types::ProgramConfig;
 use netsplit_programs::servers::BuiltInServer;
 use netsplit_programs::simulate::processes::probe_engine;
+use netsplit_programs::{ProgramRegistry, redis_server};
 use netsplit_runtime::platform::Platform;
 use serde_json::json;
 

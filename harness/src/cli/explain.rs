@@ -13,7 +13,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{Recording, digest};
 use netsplit_core::registry::Registry;
-use netsplit_core::report::{SavedRun, TerminalOptions};
+use netsplit_core::report::{Report, TerminalOptions};
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::{simulate, untrusted};
 use serde_json::json;
@@ -99,13 +99,13 @@ pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial> {
     if let Some(signature) = netsplit_core::regressions::recorded_signature(&capsule_path, &capsule) {
         results.put_first(&signature);
     }
-    Ok(Trial { case, recording, results })
+    Ok(Trial::new(case, recording, results))
 }
 
 /// Prints the JSON document of the report for the run at `path`. Does nothing in text mode.
 pub(super) fn emit_report(path: &Path, trial: &Trial) {
     let capsule = capsule_path(path);
-    let report = SavedRun::new(trial, &Launcher::current(), &capsule);
+    let report = Report::new(trial).with_capsule(&Launcher::current(), &capsule);
     output::emit_json("explain", &json!({ "folder": path, "markdown": report.markdown(), "results": trial.results }));
 }
 
@@ -115,7 +115,7 @@ fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<
     emit_report(path, &trial);
 
     let capsule = capsule_path(path);
-    let report = SavedRun::new(&trial, &Launcher::current(), &capsule);
+    let report = Report::new(&trial).with_capsule(&Launcher::current(), &capsule);
     if !is_json() {
         // Print the report without sanitizing it, because it contains color codes. The text that it quotes contains
         // none.
@@ -151,7 +151,7 @@ fn add_typed_anomalies(saved: &mut Results, case: &Case, recording: &Recording) 
         return;
     }
 
-    let current = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
+    let current = run_checkers(case, &recording.history, &recording.annotations.errors);
     for result in &mut saved.verdicts {
         let Verdict::Invalid(violations) = &mut result.verdict else { continue };
         for evidence in violations {

@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 use netsplit_core::registry::Registry;
-use netsplit_core::system_name::SystemName;
+use netsplit_core::system_name::split_model;
 
 use super::output;
 
@@ -79,7 +79,7 @@ pub(super) fn warn_about_nodes<'a>(
     systems: impl IntoIterator<Item = &'a str>,
     nodes: Option<usize>,
 ) {
-    let named_count = |name| registry.variant(SystemName::parse(name).variant, None).ok()?.node_count();
+    let named_count = |name| registry.variant(split_model(name).0, None).ok()?.node_count();
     if systems.into_iter().map(named_count).all(|count| count.is_some() && count != nodes) {
         warn(&["--nodes"], NODES_IN_NAME);
     }

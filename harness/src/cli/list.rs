@@ -194,7 +194,7 @@ fn summarize(system: &System) -> String {
     if system.claims.iter().all(|claim| !claim.weakened) {
         return system.about.to_owned();
     }
-    let kind = if is_trade_off(system.name) { "trade-off" } else { "bug" };
+    let kind = if is_trade_off(system.base_name()) { "trade-off" } else { "bug" };
     format!("{} [{kind}]", system.about)
 }
 
@@ -205,7 +205,7 @@ fn print_system(system: &System, registry: &Registry) {
         print_property("guarantees", &describe(claim));
     }
     for claim in system.claims.iter().filter(|claim| claim.weakened) {
-        if is_trade_off(system.name) {
+        if is_trade_off(system.base_name()) {
             print_property("tested as", &format!("{}, to show the cost of the trade-off", describe(claim)));
         } else {
             print_property("violates", &format!("{}; anomalies: {}", describe(claim), format_anomalies(system)));

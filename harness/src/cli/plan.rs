@@ -55,7 +55,7 @@ fn schedule_header(case: &Case, command: &str) -> String {
          # Save this schedule to a file, edit it, and run it with:\n\
          # {command}\n",
         format_count(case.schedule.len(), "fault"),
-        case.nemesis.replace(',', "+"),
+        case.nemeses_and_thresholds().replace(',', "+"),
         case.seed,
         case.system.name,
         case.workload.name,

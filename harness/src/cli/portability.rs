@@ -34,7 +34,7 @@ pub(super) fn describe_causes(path: &Path, capsule: &Capsule, replay: &Recording
         lines.push(format!("\nThe contents first differ {difference}."));
     }
     if let Ok(log) = untrusted::read_text(&path.with_file_name(LOG_FILE), MAX_LOG_BYTES)
-        && let Some(difference) = Difference::find_first(&log, &replay.log)
+        && let Some(difference) = Difference::find_first(&log, &replay.log.to_string())
     {
         let excerpt = escape_for_file(&Difference { before: Vec::new(), ..difference }.describe("recorded", "replay"));
         lines.push(format!("\nThe log first differs at line {}:{excerpt}", difference.line + 1));

@@ -19,17 +19,16 @@ use netsplit_campaign::output::runs_table::RunsTable;
 use netsplit_campaign::specification::cell::Cell;
 use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::judge::assessment::Assessment;
-
-use self::coverage::{report_coverage, report_goals, report_scenarios};
-pub(super) use self::seed::FinishedRun;
-use self::seed_error::SeedError;
-use self::seed_output::{Layout, print_node_logs, print_run};
-pub(super) use self::seed_output::{format_scenario, format_size};
 use netsplit_core::judge::{Overall, Signature};
 use netsplit_core::optional_step;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 
+use self::coverage::{report_coverage, report_goals, report_scenarios};
+pub(super) use self::seed::FinishedRun;
+use self::seed_error::SeedError;
+use self::seed_output::{Layout, print_run};
+pub(super) use self::seed_output::{format_scenario, format_size};
 use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
 use super::config::{PlanArguments, PlanSource};
 use super::output::{print_info, print_verbatim, warn};
@@ -277,6 +276,7 @@ impl Batch<'_> {
                         bar.suspend(|| print_info(&note));
                     }
                     bar.suspend(|| self.print_seed(&run));
+                    run.log_lines = Vec::new();
                     table.add(&cell_of(&run.case), run.case.seed, &run.outcome, &run.assessment);
                     finished_runs.push(run);
                     return true;
@@ -318,9 +318,7 @@ impl Batch<'_> {
             _ => Layout::Range,
         };
         print_run(run, layout);
-        if self.print_log {
-            print_node_logs(run);
-        }
+        run.log_lines.iter().for_each(|line| print_verbatim(line));
     }
 }
 
@@ -333,5 +331,5 @@ struct SeedResults {
 }
 
 fn cell_of(case: &Case) -> Cell {
-    Cell::new(case.system.name, case.workload.name, &case.nemesis)
+    Cell::new(case.system.name, case.workload.name, &case.nemeses_and_thresholds())
 }

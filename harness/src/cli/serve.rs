@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use netsplit_core::recording::log::log_filter;
+use netsplit_core::recording::log_capture::log_filter;
 use netsplit_core::registry::Registry;
 use netsplit_runtime::system::System;
 use tracing_subscriber::layer::SubscriberExt;

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::run_files::ReportRequest;
 use netsplit_core::shrink::{ShrinkResult, Size, search_limits, work};
 use netsplit_core::{capsule, real_duration};
 
@@ -91,13 +90,11 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let limits = (arguments.jobs.count(), budget.saturating_sub(started_at.elapsed()), max_work);
     let shrink_result = shrink_with_progress(trial, &signature, limits).map_err(CliError::internal)?;
     let dir = out_dir.join(format!("{}-shrunk", capsule::run_dir_name(&shrink_result.trial.case)));
-    let assessment = shrink_result.trial.assess();
-
-    let files = ReportRequest::new(&shrink_result.trial, &assessment, &dir).files(capsule.redis_version.as_deref());
-    files.and_then(|files| shrink_result.trial.save(&dir, &files)).map_err(|error| super::write_error(&dir, &error))?;
+    let saved = shrink_result.trial.write(&dir).and_then(|()| capsule::update_latest_link(&dir));
+    saved.map_err(|error| super::write_error(&dir, &error))?;
     super::update_index(out_dir)?;
 
-    let run = ShrunkRun { original_size, shrunk: shrink_result, assessment, dir };
+    let run = ShrunkRun { original_size, shrunk: shrink_result, dir };
     print_result(&run, budget);
     arguments.open.show_file(&run.dir.join("report.html"));
     output::emit_json("shrink", &run.to_json());
@@ -107,7 +104,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     Ok(if is_complete { run.shrunk.trial.results.overall.exit_code() } else { interrupt::EXIT_INTERRUPTED })
 }
 
-fn print_result(ShrunkRun { original_size, shrunk, assessment, dir }: &ShrunkRun, budget: Duration) {
+fn print_result(ShrunkRun { original_size, shrunk, dir }: &ShrunkRun, budget: Duration) {
     let ShrinkResult { trial, signature, is_minimal, runs } = shrunk;
     print_info(&signature.to_string());
     for line in size_table(original_size, &Size::from_plan(&trial.case)) {
@@ -128,7 +125,7 @@ fn print_result(ShrunkRun { original_size, shrunk, assessment, dir }: &ShrunkRun
     });
     print_info("The shrunk run was replayed twice with identical results.");
     print_info("");
-    print_summary(trial, assessment, trial.results.evidence_of(signature));
+    print_summary(trial, trial.results.evidence_of(signature));
     print_verbatim(&format!("report  {}", dir.join("report.html").display()));
     print_verbatim(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
     super::summary::print_debug_command(trial, dir);

@@ -73,11 +73,11 @@ impl Summary<'_> {
         let primary_failure = self.shrunk_runs.first();
         if let Some(primary_failure) = primary_failure {
             print_failure(primary_failure);
-        } else if let Some((trial, assessment)) = &worst_run.failure {
+        } else if let Some(trial) = &worst_run.failure {
             print_important(&format!("seed {}:\n", worst_run.case.seed));
-            print_summary(trial, assessment, trial.results.evidence().next().map(|(_, evidence)| evidence));
+            print_summary(trial, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
-        let worst_trial = worst_run.failure.as_ref().map(|(trial, _)| trial);
+        let worst_trial = worst_run.failure.as_ref();
         let shown_trial = primary_failure.map(|failure| &failure.shrunk.trial).or(worst_trial);
         self.print_other_guesses(shown_trial);
         if shown_trial.is_some() {
@@ -166,7 +166,8 @@ impl Summary<'_> {
         let mut rows = assessment_text::rows(&assessment);
 
         // The header names the nemeses, and one nemesis can inject several kinds of faults.
-        let nemeses = worst_run.case.nemesis.split(',').filter(|name| *name != NONE.name);
+        let names = worst_run.case.nemeses_and_thresholds();
+        let nemeses = names.split(',').filter(|name| *name != NONE.name);
         let is_obvious = nemeses.map(str::to_owned).collect::<BTreeSet<_>>() == assessment.faults;
         if assessment.runs > 1 || !is_obvious || assessment_text::has_only_mild_faults(&assessment) {
             rows.push(("Faults".to_owned(), assessment_text::faults(&assessment)));
@@ -213,19 +214,19 @@ pub(super) fn print_rows(rows: &[(String, String)]) {
 }
 
 /// Prints a shrunk failure with its symptom, cause and fix.
-fn print_failure(ShrunkRun { original_size, shrunk, assessment, .. }: &ShrunkRun) {
+fn print_failure(ShrunkRun { original_size, shrunk, .. }: &ShrunkRun) {
     let size_after = netsplit_core::shrink::Size::from_plan(&shrunk.trial.case);
     let size_change =
         size_after.describe_change_from(original_size).map_or_default(|size_change| format!(", shrunk {size_change}"));
     print_important(&format!("Seed {}{size_change} (signature {}):\n", shrunk.trial.case.seed, shrunk.signature));
-    print_summary(&shrunk.trial, assessment, shrunk.trial.results.evidence_of(&shrunk.signature));
+    print_summary(&shrunk.trial, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
-pub(super) fn print_summary(trial: &Trial, assessment: &Assessment, evidence: Option<&Evidence>) {
-    let (heading, summary) = Report::of_trial(trial).heading_and_summary(assessment);
-    output::print_title(trial.results.overall, &heading);
-    for (label, line) in &summary {
+pub(super) fn print_summary(trial: &Trial, evidence: Option<&Evidence>) {
+    let report = Report::new(trial);
+    output::print_title(trial.results.overall, &report.heading());
+    for (label, line) in &report.summary() {
         output::print_labeled(label, line);
     }
     match evidence {
@@ -239,7 +240,7 @@ pub(super) fn print_summary(trial: &Trial, assessment: &Assessment, evidence: Op
 }
 
 /// Prints the command that opens the failure of the run in `dir`, if the run has a failure.
-pub(super) fn print_debug_command(Trial { case, recording, results }: &Trial, dir: &Path) {
+pub(super) fn print_debug_command(Trial { case, recording, results, .. }: &Trial, dir: &Path) {
     let flags = ViolationTime::replay_flags(case, recording, results);
     if let Some(command) = flags.and_then(|flags| Launcher::current().debug_command(&dir.join("capsule.json"), &flags))
     {

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use netsplit_core::registry::Registry;
+use netsplit_core::simulate::panics;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::Node;
 use netsplit_runtime::node::clock::Clock;
@@ -19,8 +21,6 @@ use tokio::task::LocalSet;
 use super::directory::DirectoryDisk;
 use super::layout::Layout;
 use super::requests;
-use netsplit_core::registry::Registry;
-use netsplit_core::simulate::panics;
 
 /// The reason that a node stopped or failed to start.
 #[derive(Debug, thiserror::Error)]
@@ -58,12 +58,12 @@ pub(crate) fn run(
         id: name.clone(),
         peers: layout.node_names().into_iter().filter(|peer| peer != name).collect(),
         cookie: cookie.into(),
+        parameters: variant.map_or_default(|variant| variant.parameters),
         rng: labeled_rng(random_seed(), name),
         disk: Disk::new(Arc::new(disk)),
         clock: Clock::from_time_source(unix_time),
         net: Net::real(name.clone(), Arc::new(layout.address_book()))
-            .with_index_page(&requests::landing_page(system, name, layout))
-            .with_parameters(variant.map_or_default(|variant| variant.parameters)),
+            .with_index_page(&requests::landing_page(system, name, layout)),
         board: InvariantMonitor::default(),
     };
     let runtime = Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;

@@ -19,12 +19,26 @@
 pub mod direct;
 pub mod explore;
 pub mod prelude;
+pub mod runtime;
 
 pub use netsplit_checker as checker;
 pub use netsplit_core::registry;
-pub use netsplit_nemesis as nemesis;
 
 pub use explore::test;
-pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::{drop_in, rand};
-pub use netsplit_workloads as workloads;
+
+/// Defines faults as data. To write your own nemesis, define a [`Nemesis`](nemesis::Nemesis) that returns a schedule.
+pub mod nemesis {
+    pub use netsplit_nemesis::{
+        CLIENTS, CallEffect, CallPhase, Cluster, CutKind, Delay, DiskFaultKind, Fault, MessageFault, NONE, Nemesis,
+        Phase, Schedule, Skew, Step, Target,
+    };
+}
+
+/// Defines what clients do, and which checkers test the result.
+pub mod workloads {
+    pub use netsplit_workloads::{
+        Client, ConsistencyGuarantee, Invocation, Op, PlannedOp, Script, Workload, WorkloadShape, client, guarantee,
+        mutex, objects, op, outcome, queue, read_write, retarget,
+    };
+}

@@ -30,8 +30,7 @@ const FIRST_SEED: u64 = 90_000;
 
 /// A counterexample with dozens of increments does not fit in a figure, so only its shrunk run has an account.
 fn shrink_if_too_large(trial: Trial) -> Trial {
-    let Trial { case, recording, results } = &trial;
-    if ReportContext::new(&Report { case, recording, results, replay: "", frequency: None }).account().is_some() {
+    if ReportContext::of_trial(&trial).account().is_some() {
         return trial;
     }
     shrunk(trial)
@@ -39,7 +38,7 @@ fn shrink_if_too_large(trial: Trial) -> Trial {
 
 fn shrunk(trial: Trial) -> Trial {
     let signature = trial.signatures().remove(0);
-    let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
+    let options = Options::default();
     shrink(trial, &signature, &options).expect("the run needs no program").trial
 }
 
@@ -54,10 +53,10 @@ fn first_failure(case_for: impl Fn(u64) -> Case) -> Result<Trial, &'static str> 
     trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")
 }
 
-fn check_failure(Trial { case, recording, results }: &Trial) -> Result<(Vec<&'static str>, Vec<Verdict>), String> {
-    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+fn check_failure(trial: &Trial) -> Result<(Vec<&'static str>, Vec<Verdict>), String> {
+    let context = ReportContext::of_trial(trial);
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
-    let figure = Report { case, recording, results, replay: "", frequency: None }.cause_figure();
+    let figure = Report::new(trial).cause_figure();
     assert!(figure.is_some_and(|figure| figure.into_string().contains("<rect")));
     let kinds = account_oracle::check(&context, account)?.into_iter().collect();
     Ok((kinds, account_experiment::check(&context, account)?))

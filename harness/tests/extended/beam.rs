@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use Request::{Read, Write};
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::plan::{Config, Plan, schedule};
@@ -19,7 +20,6 @@ use netsplit_workloads::{Op, PlannedOp};
 use tempfile::TempDir;
 
 use crate::program::{netsplit, run_expecting_exit};
-use Request::{Read, Write};
 
 const EXAMPLES_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/elixir");
 
@@ -71,8 +71,8 @@ fn partition_loses_pings_without_retries_and_the_report_decodes_them() {
             Trial::run(case.with_plan(plan).expect("the plan is valid")).expect("the engine is available")
         });
     assert_eq!([buggy_trial.results.overall, fixed_trial.results.overall], [Overall::Invalid, Overall::Valid]);
-    let Trial { case, recording, results } = &buggy_trial;
-    let report = Report { case, recording, results, replay: "", frequency: None }.markdown();
+    let trial = &buggy_trial;
+    let report = Report::new(trial).markdown();
     assert!(report.contains(r#"PingPong.Consumer ← cast {:ping, "k1", 1, :n1} (lost)"#), "{report}");
     assert!(report.contains(r#"{:ping, "k1", 2, :n1} (lost)"#), "{report}");
 }
@@ -157,6 +157,7 @@ impl Scenario {
             schedule: faults.schedule,
             scripts: requests.iter().map(to_script).collect(),
             finale: Vec::new(),
+            quiet_phase: Vec::new(),
             length_ms,
             quiet_ms: 100,
             ..base_case.plan.clone()

@@ -247,7 +247,8 @@ fn mid_sync_fault_interrupts_a_sync_or_starts_halfway_and_ends_on_schedule() {
     let nemesis_events = recording.history.events().filter(|event| matches!(event.process, Actor::Other(_)));
     let event_times_ms: Vec<u128> = nemesis_events.map(|event| event.time.as_millis()).collect();
     assert_eq!(event_times_ms, [u128::from(effect.window_ms.0), 5000]);
-    let nemesis_log_lines: Vec<&str> = recording.log.lines().filter(|line| line.contains("nemesis: ")).collect();
+    let log = recording.log.to_string();
+    let nemesis_log_lines: Vec<&str> = log.lines().filter(|line| line.contains("nemesis: ")).collect();
     assert!(nemesis_log_lines[1].trim_start().starts_with("5.000s"), "{nemesis_log_lines:?}");
     assert!(success_percent(&recording, "n2", 6500, 10_000) > 90);
     // These nodes store all of their data in Redis, so n2 never syncs.
@@ -388,7 +389,7 @@ fn run_and_count_elections(nemesis: &str) -> (Results, usize) {
         "{nemesis}: {effective_fault_count} of {} faults hit",
         results.effects.len()
     );
-    (results, recording.log.matches(" is leader in term ").count())
+    (results, recording.log.to_string().matches(" is leader in term ").count())
 }
 
 #[test]

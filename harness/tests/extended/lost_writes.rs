@@ -55,7 +55,7 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         let trial = latest_trial(dir);
         let shares = Freshness::new(&trial);
         assert_eq!(shares.lost_writes.hits, count as u64, "{scenario}");
-        let anomalies = anomaly::find_all(&trial, &trial.assess());
+        let anomalies = anomaly::find_all(&trial, trial.assessment());
         let has = |name: &str, status| anomalies.iter().any(|anomaly| anomaly.name == name && anomaly.status == status);
         assert_eq!(has(LOST_WRITE, AnomalyStatus::Allowed), text.contains("allows"), "{scenario}");
         assert_eq!(has(LOST_WRITE, AnomalyStatus::Violation), run.stdout.contains("broke its"), "{scenario}");
@@ -84,7 +84,7 @@ fn a_lost_write_that_only_the_final_reads_miss_is_not_also_a_stale_read() {
     let trial = Trial::run(case).unwrap();
     assert!(trial.signatures().iter().any(|signature| signature.anomaly == STALE_READ));
 
-    let anomalies = anomaly::find_all(&trial, &trial.assess());
+    let anomalies = anomaly::find_all(&trial, trial.assessment());
     let names: Vec<_> = anomalies.iter().map(|anomaly| (anomaly.name.as_str(), anomaly.signature.is_some())).collect();
     assert_eq!(names, [(LOST_WRITE, true)]);
 }
@@ -96,7 +96,7 @@ fn a_create_at_a_stale_node_must_not_undo_updates() {
         let fault = format!("--fault isolate=n1,at={isolated_from},for=12s");
         run_in(dir.path(), &format!("run {system} --workload retarget {fault} --duration 15s --no-shrink --out ."));
         let fixed = latest_trial(dir.path());
-        assert_eq!((fixed.results.overall, fixed.assess().losses().count()), (Overall::Valid, 0), "{system}");
+        assert_eq!((fixed.results.overall, fixed.assessment().losses().count()), (Overall::Valid, 0), "{system}");
 
         // The clocks agree, so the design has no excuse for such a loss.
         let results = with_updates_undone(fixed).results;

@@ -38,7 +38,7 @@ fn save_regression(finding: &TestFailure, system: &'static System, dir: &Path, n
     let (capsule_path, file) = (finding.folder.join("capsule.json"), dir.join("netsplit-regressions").join(name));
     let (capsule, case) = Capsule::read(&capsule_path, &registry_for(system)).expect("the capsule is readable");
     let trial = Trial::run(case).expect("no Redis is needed");
-    regressions::save(&file, &capsule_path, capsule, &trial).expect("the file is writable");
+    regressions::save(&file, &capsule_path, &capsule, &trial).expect("the file is writable");
     file
 }
 

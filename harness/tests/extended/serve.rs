@@ -228,7 +228,7 @@ fn invalid_arguments_produce_a_one_line_error() {
 
 /// The tests that need `redis-server`.
 mod redis {
-    use netsplit_core::simulate::redis_server;
+    use netsplit_programs::redis_server;
 
     use super::{ServedCluster, assert_golden_codes, kill_and_rejoin, retry_until_status};
 

@@ -3,22 +3,21 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_nemesis::{Fault, Step, Target};
-
 use netsplit_core::judge::experiment::Change;
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
-use netsplit_core::shrink::{Options, ShrinkResult, Size, search_limits, shrink, shrink_within, work};
-use netsplit_core::system_name::SystemName;
+use netsplit_core::shrink::{Options, ShrinkResult, Size, search_limits, shrink, work};
+use netsplit_core::system_name::split_model;
+use netsplit_nemesis::{Fault, Step, Target};
 
 use crate::failing_run::find_failing_run;
 use crate::program::{netsplit, run_expecting_exit};
 
 fn shrink_trial(trial: &Trial, signature: &Signature, jobs: usize, budget: Duration) -> ShrinkResult {
-    let options = Options { jobs, budget, stop: &|| false, progress: &|_, _| () };
+    let options = Options { jobs, budget, ..Options::default() };
     shrink(trial.clone(), signature, &options).expect("the simulation should run")
 }
 
@@ -102,9 +101,9 @@ fn a_zero_budget_leaves_the_run_unchanged_and_not_minimal() {
 fn a_work_limit_gives_the_same_result_with_any_number_of_jobs() {
     let (trial, signature) = find_failing_run("redis-everysec", "set", "power-loss");
     let shrink_with_limit = |jobs, max_work| {
-        let options = Options { jobs, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
+        let options = Options { jobs, ..Options::default() };
         let shrink_result =
-            shrink_within(trial.clone(), &signature, &options, max_work).expect("the simulation should run");
+            shrink(trial.clone(), &signature, &Options { max_work, ..options }).expect("the simulation should run");
         (
             shrink_result.is_minimal,
             shrink_result.runs,
@@ -186,9 +185,9 @@ fn a_lost_write_is_not_shrunk_to_a_late_read() {
     let trial = Trial::run(case).expect("the simulation should run");
     let signature = trial.signatures().remove(0);
     assert_eq!(signature.anomaly, "lost");
-    let options = Options { jobs: 2, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-    let shrink_result =
-        shrink_within(trial, &signature, &options, work::DEFAULT_WORK_LIMIT).expect("the simulation should run");
+    let options = Options { jobs: 2, ..Options::default() };
+    let shrink_result = shrink(trial, &signature, &Options { max_work: work::DEFAULT_WORK_LIMIT, ..options })
+        .expect("the simulation should run");
     let case = shrink_result.trial.case;
     assert!(
         Size::from_plan(&case).operations <= 4 && Size::from_plan(&case).final_reads > 0,
@@ -218,7 +217,7 @@ fn pinning_the_times_and_hosts_of_message_triggered_faults_preserves_the_run() {
 }
 
 fn failing_trial(system: &str, workload: &str, nemesis: &str, seed: u64) -> (Trial, Signature) {
-    let SystemName { variant, model, .. } = SystemName::parse(system);
+    let (variant, model) = split_model(system);
     let config = Config {
         system: variant.into(),
         model,
@@ -234,8 +233,8 @@ fn failing_trial(system: &str, workload: &str, nemesis: &str, seed: u64) -> (Tri
 }
 
 fn shrink_with_work(trial: &Trial, signature: &Signature, max_work: u64) -> Trial {
-    let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-    shrink_within(trial.clone(), signature, &options, max_work).expect("the simulation should run").trial
+    let options = Options::default();
+    shrink(trial.clone(), signature, &Options { max_work, ..options }).expect("the simulation should run").trial
 }
 
 #[test]

@@ -6,6 +6,7 @@ use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::plan::Config;
 use netsplit::registry::{Registry, SYSTEMS};
+use netsplit_core::plan::Delay;
 use netsplit_core::plan::case::Case;
 use netsplit_systems::system::System;
 
@@ -37,7 +38,7 @@ fn run_correct_systems(nemesis: &str, latency: &str) -> impl Iterator<Item = Tri
 #[test]
 fn every_correct_system_serves_requests_on_a_slow_network() {
     for latency in ["80ms", "300ms", "10ms..200ms"] {
-        for Trial { case, recording, results } in run_correct_systems("none", latency) {
+        for Trial { case, recording, results, .. } in run_correct_systems("none", latency) {
             let label = format!("{} at {latency}", case.system.name);
             assert_eq!(results.overall, Overall::Valid, "{label}: {:?}", results.vacuous);
             let mut operations = recording.history.operations().unwrap();
@@ -61,7 +62,7 @@ fn no_correct_system_has_a_violation_under_faults_on_a_slow_network() {
 fn the_timeout_scale_follows_the_slowest_link() {
     for (latency, scale) in [("5ms", 1), ("15ms", 1), ("20ms", 2), ("30ms", 2), ("35ms", 3), ("500ms", 34)] {
         let mut plan = generate_case(&SYSTEMS[0], "none", latency).plan;
-        plan.latencies.iter_mut().skip(1).for_each(|link| link.ms = 5);
+        plan.latencies.iter_mut().skip(1).for_each(|link| link.ms = Delay::Fixed(5));
         assert_eq!((plan.timeout_scale(), plan.deadline_ms), (scale, 1000 * u64::from(scale)), "{latency}");
     }
 }

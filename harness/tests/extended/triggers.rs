@@ -14,12 +14,12 @@ use crate::failing_run::find_failing_run;
 #[test]
 fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
     let (trial, signature) = find_failing_run("quorum-no-write-back", "retarget", "uneven-disks");
-    let trigger_line = |Trial { case, recording, results }: &Trial| {
-        let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
+    let trigger_line = |trial: &Trial| {
+        let lines = Report::new(trial).summary();
         lines.into_iter().find(|(name, _)| *name == "Trigger").expect("an invalid run has a trigger").1
     };
     assert!(trigger_line(&trial).contains("Normal disks were not tested. Run `"), "{}", trigger_line(&trial));
-    let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
+    let options = Options { jobs: 2, budget: Duration::from_hours(1), ..Options::default() };
     let shrunk_trial = shrink(trial, &signature, &options).expect("the run needs no external program").trial;
     assert!(
         trigger_line(&shrunk_trial).ends_with("With normal disks, no read is stale."),
@@ -35,10 +35,10 @@ fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
 #[test]
 fn reports_a_fix_that_passes_by_rejecting_requests() {
     let (trial, signature) = find_failing_run("quorum-sloppy", "retarget", "partition");
-    let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
-    let Trial { case, recording, results } =
-        shrink(trial, &signature, &options).expect("the run needs no external program").trial;
-    let text = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None }.markdown();
+    let options = Options { jobs: 2, budget: Duration::from_hours(1), ..Options::default() };
+    let trial @ Trial { case, recording, .. } =
+        &shrink(trial, &signature, &options).expect("the run needs no external program").trial;
+    let text = Report::new(trial).markdown();
     let fixed_trial =
         Trial::run(case.on_variant("quorum").expect("the variant exists")).expect("the run needs no external program");
     let count_acknowledged = |history: &History| history.events().filter(|event| event.kind == Kind::Ok).count();
@@ -63,10 +63,10 @@ fn removing_a_reported_trigger_removes_the_anomaly() {
     let mut trigger_count = 0;
     for (system, workload, nemesis) in scenarios {
         let (trial, signature) = find_failing_run(system, workload, nemesis);
-        let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
-        let Trial { case, recording, results } =
-            shrink(trial, &signature, &options).expect("the run needs no external program").trial;
-        let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
+        let options = Options { jobs: 2, budget: Duration::from_hours(1), ..Options::default() };
+        let trial @ Trial { case, results, .. } =
+            &shrink(trial, &signature, &options).expect("the run needs no external program").trial;
+        let report = Report::new(trial);
         let lines = report.summary();
         let trigger = &lines.iter().find(|(label, _)| *label == "Trigger").expect("an invalid run has a trigger").1;
         let reproduces = |plan| {

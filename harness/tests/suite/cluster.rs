@@ -14,9 +14,9 @@ use netsplit_runtime::net::http::Client;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::redis::EmbeddedRedis;
 use netsplit_runtime::redis::aof::TornTransactionPolicy;
-use netsplit_runtime::redis::host;
+use netsplit_runtime::redis::{AppendFsync, EmbeddedRedis, host};
+use netsplit_runtime::system::parameters::Parameters;
 use netsplit_systems::net::Net;
 use netsplit_systems::net::conditions::LinkConditions;
 use netsplit_systems::net::message_log::Recorder;
@@ -117,7 +117,14 @@ fn start_redis(sim: &mut Sim<'_>, system: &System, link_conditions: &LinkConditi
     let (net, disk) = (Net::simulated(REDIS_HOST.into(), Recorder::default(), link_conditions.clone()), disk.clone());
     sim.host(REDIS_HOST, move || {
         let (net, disk) = (net.clone(), disk.clone());
-        async move { host::serve(net, EmbeddedRedis::load(disk.disk(), TornTransactionPolicy::CutOff)?, fsync).await }
+        async move {
+            host::serve(
+                net,
+                EmbeddedRedis::load(disk.disk(), TornTransactionPolicy::CutOff)?,
+                AppendFsync::of_host(fsync, Parameters::DEFAULTS),
+            )
+            .await
+        }
     });
 }
 
@@ -140,6 +147,7 @@ fn start_node(
             id: id.clone(),
             peers: peers.clone(),
             cookie: cookie.into(),
+            parameters: Parameters::DEFAULTS,
             rng: labeled_rng(start_count.get(), &id),
             disk: disk.disk(),
             clock: Clock::default(),

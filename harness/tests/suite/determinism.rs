@@ -4,10 +4,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit::judge;
 use netsplit::judge::Overall;
 use netsplit::plan::Config;
-use netsplit::simulate;
+use netsplit::{judge, simulate};
 use netsplit_core::capsule::{digest, resolve_latest};
 
 use crate::generate_builtin_case;
@@ -85,7 +84,7 @@ fn a_stale_cache_is_caught_with_evidence_and_its_capsule_replays() {
 fn a_run_without_operations_is_vacuous_and_not_a_pass() {
     let mut case = generate_builtin_case(1, &run_config("redis", "register", "none"));
     case.plan.scripts.iter_mut().for_each(Vec::clear);
-    case.plan.finale.clear();
+    case.plan.clear_final_ops();
     let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"));
     assert_eq!(results.overall, Overall::Vacuous);
     assert_eq!(results.overall.exit_code(), 2);

@@ -102,11 +102,11 @@ fn a_lost_disk_excuses_only_a_write_that_no_other_disk_had() {
         case.plan.scripts = vec![ops.map(|(at_ms, op)| PlannedOp { at_ms, node: "n2".into(), op: op.clone() }).into()];
 
         let trial = with_updates_undone(Trial::run(case.clone()).unwrap());
-        let assessment = trial.assess();
+        let assessment = trial.assessment();
         let reasons: Vec<_> = assessment.losses().map(|loss| loss.reason).collect();
         assert_eq!((reasons, trial.results.overall), (expected_reasons, expected), "at {update_ms} ms");
 
-        let history = Label::attach(&trial.recording.history, &case, &trial.results, &assessment);
+        let history = Label::attach(&trial.recording.history, &case, &trial.results, assessment);
         let stored_run = StoredRun::new(None, Label::read(&history), None, &case.registry).unwrap();
         assert_eq!(stored_run.judge(&history, |_| ()).overall, expected);
     }

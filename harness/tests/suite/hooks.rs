@@ -47,7 +47,7 @@ fn generate(system: &str, nemesis: &str, seed: u64) -> Case {
 }
 
 fn reached_marks(trial: &Trial) -> Vec<&'static str> {
-    let marks = &trial.recording.contents.annotations.marks;
+    let marks = &trial.recording.annotations.marks;
     assert_eq!(marks.len(), 3, "a mark is known although its code never ran");
     marks.iter().filter(|(_, is_reached)| **is_reached).map(|(name, _)| *name).collect()
 }
@@ -75,7 +75,7 @@ fn seeds_try_every_combination_of_thresholds() {
 fn shrinking_keeps_only_the_thresholds_that_a_failure_needs() {
     let trial = Trial::run(generate("hooked", "fatal=2,harmless=1", 0)).unwrap();
     let signature = Signature::from_results(&trial.case, &trial.results).remove(0);
-    let options = netsplit::shrink::Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
+    let options = netsplit::shrink::Options::default();
 
     assert_eq!(netsplit::shrink::shrink(trial, &signature, &options).unwrap().trial.case.nemesis, "fatal=2");
 }

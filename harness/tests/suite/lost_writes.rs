@@ -19,7 +19,7 @@ fn the_model_durable_shrinks_to_one_lost_write_that_every_node_misses() {
 
     let capsule = dir.path().join("crdt-claim-none-0-shrunk/capsule.json");
     let trial = Trial::run(Capsule::read(&capsule, &Registry::builtin().with_programs()).unwrap().1).unwrap();
-    assert_eq!(trial.assess().counts.unwrap().lost_writes, 1);
+    assert_eq!(trial.assessment().counts.as_ref().unwrap().lost_writes, 1);
     assert_eq!(trial.case.finale_nodes.len(), trial.case.nodes.len());
 }
 
@@ -33,7 +33,7 @@ fn a_forbidden_loss_does_not_shrink_to_an_allowed_loss() {
 
     let capsule = dir.path().join("crdt-resurrects-lifecycle-partition-0-shrunk/capsule.json");
     let trial = Trial::run(Capsule::read(&capsule, &Registry::builtin().with_programs()).unwrap().1).unwrap();
-    assert!(trial.assess().losses().any(|loss| loss.basis.is_binding()));
+    assert!(trial.assessment().losses().any(|loss| loss.basis.is_binding()));
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_fifth_of_the_writes_to_links_stay_until_the_final_reads() {
         run_in(dir.path(), &format!("run redis --workload {workload} --nemesis none {SMALL}"));
         let trial = latest_trial(dir.path());
         let acknowledged = Freshness::new(&trial).lost_writes.all;
-        let counted = trial.assess().counts.unwrap().counted_writes;
+        let counted = trial.assessment().counts.as_ref().unwrap().counted_writes;
         assert!(5 * counted >= acknowledged && counted < acknowledged, "{workload}: {counted} of {acknowledged}");
     }
 }

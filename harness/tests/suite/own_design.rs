@@ -105,6 +105,6 @@ fn a_design_with_loss_reasons_may_lose_writes_only_for_them() {
             ..Config::default()
         };
         let trial = Trial::run(Case::generate(0, &config, &Registry::builtin().with_design(design)).unwrap()).unwrap();
-        assert_eq!((trial.results.overall, trial.assess().losses().count()), (verdict, 1));
+        assert_eq!((trial.results.overall, trial.assessment().losses().count()), (verdict, 1));
     }
 }

@@ -33,7 +33,7 @@ impl Scenario {
         };
         let mut case = generate_builtin_case(1, &config);
         case.plan.scripts[0].clear();
-        case.plan.finale.clear();
+        case.plan.clear_final_ops();
         Scenario { case }
     }
 
@@ -197,7 +197,7 @@ fn node_that_restarts_while_its_seed_node_is_down_is_found_by_its_peers() {
 
 #[test]
 fn monitor_is_notified_when_a_node_goes_down_and_comes_back_up() {
-    let log = Scenario::new("ping-pong").crash(2000, 4000, "n3").read_totals(6000).simulate().log;
+    let log = Scenario::new("ping-pong").crash(2000, 4000, "n3").read_totals(6000).simulate().log.to_string();
     for (observer, peer) in [("n1", "n3"), ("n2", "n3")] {
         let statuses: Vec<&str> = log
             .lines()

@@ -1,19 +1,15 @@
 //! Tests that each stage of a run uses the result of the stage before it.
 
-use std::cell::RefCell;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use netsplit::judge::{Overall, Results};
-use netsplit::pipeline::Trial;
+use netsplit::judge::Overall;
 use netsplit::plan::{BadConfig, Config};
 use netsplit::registry::Registry;
 use netsplit_checker::{Checker, Evidence, History, Verdict};
-use netsplit_core::capsule::OutputFiles;
 use netsplit_core::judge::check_run;
-use netsplit_core::pipeline::{self, Command};
+use netsplit_core::pipeline::{self, Contents};
 use netsplit_core::plan::case::Case;
 use netsplit_workloads::{Workload, retarget};
 
@@ -45,42 +41,24 @@ fn plan() -> Result<Case, BadConfig> {
     Case::generate(0, &config, &Registry::builtin().with_only_workload(&WORKLOAD))
 }
 
-/// Notes for each save whether it has the report.
-#[derive(Default)]
-struct InMemory(RefCell<Vec<bool>>);
-
-impl Command for InMemory {
-    fn directory(&self, _: &Case) -> PathBuf {
-        "run".into()
-    }
-
-    fn wants_reports(&self, _: &Case, _: &Results) -> bool {
-        true
-    }
-
-    fn redis_version(&self) -> Option<&str> {
-        None
-    }
-
-    fn save(&self, _: &Trial, _: &Path, files: &OutputFiles) -> io::Result<()> {
-        let has_file = |wanted| files.iter().any(|(name, _)| *name == wanted);
-        assert!(has_file("results.json") && has_file("capsule.json"));
-        self.0.borrow_mut().push(has_file("report.html"));
-        Ok(())
-    }
-}
-
 #[test]
 fn a_run_with_its_reports_calls_a_checker_once() {
-    let command = InMemory::default();
-    let Ok(run) = pipeline::run(plan().unwrap(), &command) else { panic!("the run needs no external program") };
-    assert_eq!(command.0.take(), [false, true], "the failure is saved before its report exists");
-    assert_eq!((run.trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
+    let mut trial = pipeline::run(plan().unwrap()).unwrap();
+    let mut has_report = Vec::new();
+    let saved = pipeline::save(&mut trial, Path::new("run"), Contents::Reports, |files| {
+        let has_file = |wanted| files.iter().any(|(name, _)| *name == wanted);
+        assert!(has_file("results.json") && has_file("capsule.json"));
+        has_report.push(has_file("report.html"));
+        Ok(())
+    });
+    saved.unwrap();
+    assert_eq!(has_report, [false, true], "the failure is saved before its report exists");
+    assert_eq!((trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
 
-    run.trial.files(&run.dir, None, None).unwrap();
+    trial.clone().files(Path::new("run"), Contents::Reports).unwrap();
     assert_eq!(CHECK_COUNT.load(Ordering::Relaxed), 1, "the reports of a bare `Trial` need no second check");
 
     // The count does notice a second check.
-    check_run(&run.trial.case, &run.trial.recording);
+    check_run(&trial.case, &trial.recording);
     assert_eq!(CHECK_COUNT.load(Ordering::Relaxed), 2);
 }

@@ -78,7 +78,7 @@ fn run(faults: &str, start: fn(Node) -> NodeFuture) -> Trial {
 }
 
 fn replies(trial: &Trial) -> Vec<&str> {
-    trial.recording.log.lines().filter_map(|line| Some(line.split_once("WARN reply ")?.1)).collect()
+    trial.recording.log.host_lines().filter_map(|line| line.text.strip_prefix("reply ")).collect()
 }
 
 /// Returns the reason why a run is undecided.
@@ -166,7 +166,7 @@ fn a_power_loss_erases_more_without_syncs_than_with_a_sync_every_second() {
         let faults = "[[fault]]\nat = '3900ms'\nfor = '100ms'\npower-loss = ['redis']";
         let trial = Trial::run(with_faults(&config, &Registry::builtin(), faults)).unwrap();
 
-        let writes = &trial.recording.contents.annotations.storage.disk_writes["redis"];
+        let writes = &trial.recording.annotations.storage.disk_writes["redis"];
         writes.iter().filter(|write| write.at < Duration::from_millis(3800) && write.synced_at.is_none()).count()
     });
     assert!(always < every_second && 2 * every_second < no, "{always}, {every_second}, {no}");

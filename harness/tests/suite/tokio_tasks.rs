@@ -56,9 +56,10 @@ fn run(faults: &str, start: fn(Node) -> NodeFuture) -> Trial {
 }
 
 /// Returns the warnings of `host`.
-fn warnings<'t>(trial: &'t Trial, host: &str) -> Vec<&'t str> {
+fn warnings(trial: &Trial, host: &str) -> Vec<String> {
     assert_eq!(trial.recording.panicked, None);
-    trial.recording.log.lines().filter_map(|line| Some(line.split_once(&format!("s {host}  WARN "))?.1)).collect()
+    let log = trial.recording.log.to_string();
+    log.lines().filter_map(|line| Some(line.split_once(&format!("s {host}  WARN "))?.1.to_owned())).collect()
 }
 
 fn log_stall(name: &str, start: Instant) {

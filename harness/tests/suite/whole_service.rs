@@ -8,6 +8,7 @@ use netsplit::pipeline::Trial;
 use netsplit::plan::{CLIENTS, Case, Config, Latency};
 use netsplit::registry::Registry;
 use netsplit_checker::{Kind, Value};
+use netsplit_core::plan::Delay;
 use netsplit_systems::shortener::short_code;
 
 use crate::saved_runs::{latest_trial, run_in};
@@ -66,7 +67,7 @@ fn long_case(workload: &str, minutes: u64) -> Case {
 fn the_setup_of_a_long_run_creates_every_link() {
     let mut case = long_case("crowd", 1);
     case.plan.length_ms = case.start_ms + 1;
-    case.plan.finale.clear();
+    case.plan.clear_final_ops();
 
     let Trial { case, recording, .. } = Trial::run(case).unwrap();
     let creates = recording.history.events().filter(|event| event.kind == Kind::Ok && event.f == "create");
@@ -88,7 +89,7 @@ fn the_final_read_of_a_large_set_can_outlast_a_hundred_timeouts() {
     plan.scripts = vec![Vec::new()];
     plan.nodes.truncate(1);
     plan.finale_nodes.truncate(1);
-    plan.latencies = vec![Latency { a: "n1".into(), b: CLIENTS.into(), ms: 15 }];
+    plan.latencies = vec![Latency { a: "n1".into(), b: CLIENTS.into(), ms: Delay::Fixed(15) }];
     plan.length_ms = 100;
     plan.recovery_ms = 100;
     plan.deadline_ms = 70;

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use netsplit::capsule::Capsule;
 use netsplit::checker::{Kind, Value};
-use netsplit::judge::check_run;
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
 use netsplit_programs::ProgramRegistry;
@@ -46,7 +45,7 @@ pub(crate) fn with_updates_undone(Trial { case, mut recording, .. }: Trial) -> T
             _ => {}
         }
     }
-    Trial { results: check_run(&case, &recording), case, recording }
+    Trial::check(case, recording)
 }
 
 /// Returns the text of a row in the summary of a run.

@@ -50,7 +50,6 @@ impl Fault {
     }
 
     /// Returns the class of the fault.
-    #[doc(hidden)]
     pub fn class(&self) -> FaultClass {
         match self {
             Fault::Cut { .. }

@@ -10,7 +10,6 @@ const RESAMPLE_INTERVAL_MS: u64 = 50;
 impl Fault {
     /// Returns `true` if the fault blocks messages from `from` to `to` while it is active. `hosts` are the fault's
     /// resolved targets.
-    #[doc(hidden)]
     pub fn blocks(&self, hosts: &[String], from: &str, to: &str) -> bool {
         let contains = |side: &[String], host: &str| side.iter().any(|member| member == host);
         match self {

@@ -49,14 +49,12 @@ impl Fault {
     }
 
     /// Resolves the fault's targets to host names, given the current `leader`.
-    #[doc(hidden)]
     pub fn resolve_targets(&self, leader: Option<&str>) -> Vec<String> {
         self.resolve_targets_with_message(leader, None)
     }
 
     /// Like [`Fault::resolve_targets`], but also resolves the sender and receiver targets from the `(from, to)` pair of
     /// an in-flight message.
-    #[doc(hidden)]
     pub fn resolve_targets_with_message(
         &self,
         leader: Option<&str>,

@@ -10,7 +10,6 @@ use super::state::{FaultState, PartitionState};
 use crate::CutKind;
 
 /// A link whose base latency changes in every tick. Its names are resolved once, because that costs more than the change.
-#[doc(hidden)]
 pub struct VaryingLink {
     key: (String, String),
     addresses: [IpAddr; 2],

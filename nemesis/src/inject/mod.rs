@@ -20,10 +20,8 @@ use crate::class::FaultClass;
 use crate::{Cluster, Fault, Step, Target};
 pub use impact::{FaultImpact, FaultImpacts};
 use links::Links;
-#[doc(hidden)]
 pub use links::VaryingLink;
 pub use machines::{Machine, Machines, ProgramFaultEvent, ThreadControl};
-#[doc(hidden)]
 pub use programs::OVERRUN_LABEL;
 use state::{ActiveFault, FaultState};
 
@@ -52,7 +50,6 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Replaces the base latency of a link. The extra latency of the active faults still applies.
-    #[doc(hidden)]
     pub fn set_base_latency(&mut self, sim: &Sim<'_>, link: &VaryingLink, latency_ms: u64) {
         self.links.set_base_latency(sim, link, latency_ms);
     }

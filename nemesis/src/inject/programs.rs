@@ -12,7 +12,6 @@ pub const OVERRUN_LABEL: &str = "extra milliseconds of shutdown";
 
 impl<M: Machines> Injector<M> {
     /// Applies the results that the program faults have had since the previous call. Call this between any two steps.
-    #[doc(hidden)]
     pub fn poll_program_faults(&mut self, sim: &mut Sim<'_>) {
         for event in self.machines.poll_program_faults() {
             match event {
@@ -23,7 +22,6 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Returns `false` if `step` must be extended, because one of its programs is still shutting down.
-    #[doc(hidden)]
     pub fn try_finish(&mut self, step: &Step) -> bool {
         let is_shutting_down = self.machines.is_shutting_down(step.id);
         if is_shutting_down {

@@ -4,13 +4,9 @@
 //! records its meaning here. Annotations are not part of a run's digest.
 
 pub mod checks;
-#[doc(hidden)]
 pub mod crashes;
-#[doc(hidden)]
 pub mod failures;
-#[doc(hidden)]
 pub mod guesses;
-#[doc(hidden)]
 pub mod storage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -165,30 +161,24 @@ pub struct Annotations {
     /// The classified errors, keyed by the `error` field of history events.
     pub errors: BTreeMap<String, ErrorDetails>,
     /// The reasons behind the texts of errors.
-    #[doc(hidden)]
     pub failure_reasons: failures::FailureReasons,
     /// The roles that built-in systems reported, keyed by the text in the node state.
     pub roles: BTreeMap<String, Role>,
     /// The version numbers of stored values, keyed by the index of the node state that reports the value.
     pub versions: BTreeMap<usize, u64>,
     /// The values, log entries and disk writes of the nodes.
-    #[doc(hidden)]
     pub storage: storage::StorageLog,
     /// The parents of the messages, the states and the protocol steps.
-    #[doc(hidden)]
     pub causes: CauseLog,
     /// The starts, handoffs and stops of supervised child processes, in order.
     pub placements: Vec<PlacementEvent>,
     /// The results of an application's checks and assertions.
     pub checks: checks::CheckLog,
     /// Whether a node reached each mark that the system's code has.
-    #[doc(hidden)]
     pub marks: BTreeMap<&'static str, bool>,
     /// The crashes of real programs, in order.
-    #[doc(hidden)]
     pub crashes: Vec<crashes::ProgramCrash>,
     /// The differences from a real deployment that real programs met.
-    #[doc(hidden)]
     pub gaps: Vec<crate::platform::Gap>,
     /// The nodes that had exited at the end of the run, and that their restart policy left down.
     pub stopped_services: Vec<String>,
@@ -199,22 +189,17 @@ pub struct Annotations {
     /// The `PATH` of each service's node. The empty name stands for the commands that run on a separate machine.
     pub search_paths: BTreeMap<String, String>,
     /// The guesses about the application on which the verdict depends.
-    #[doc(hidden)]
     pub guesses: BTreeSet<guesses::Guess>,
     /// The commands of a real Redis that the simulated Redis received and does not support.
-    #[doc(hidden)]
     pub unsupported_redis_commands: BTreeSet<String>,
     /// Whether a host sent a broadcast or a multicast, which the simulated network cannot deliver.
-    #[doc(hidden)]
     pub has_group_datagrams: bool,
     /// The hashes from before secrets were masked, or `None` if the run has no secrets.
-    #[doc(hidden)]
     pub unmasked_hashes: Option<UnmaskedHashes>,
 }
 
 /// The hashes of a recording before its secrets were masked.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct UnmaskedHashes {
     /// The digest of the run.

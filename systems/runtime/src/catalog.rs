@@ -41,7 +41,6 @@ impl Catalog {
 
 /// Why a variant differs from its correct system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum FlawKind {
     /// The variant has a deliberate bug.
     Bug,
@@ -51,10 +50,12 @@ pub enum FlawKind {
 
 /// How a variant relates to its correct system.
 #[derive(Clone, Copy, Debug)]
-#[doc(hidden)]
 pub struct FlawedVariant {
+    /// The name of the variant.
     pub name: &'static str,
+    /// The name of the system from which it is derived.
     pub correct_system: &'static str,
+    /// Why it differs from that system.
     pub kind: FlawKind,
 }
 

@@ -83,7 +83,7 @@ impl Hook {
 
 /// Returns the value of the threshold `name` in this run, unless it has its usual value.
 pub fn chosen_value(node: &Node, name: &str) -> Option<usize> {
-    match node.parameters().0.iter().find(|(parameter, _)| *parameter == name)? {
+    match node.parameters.0.iter().find(|(parameter, _)| *parameter == name)? {
         (_, Value::Count(value)) => Some(*value),
         _ => None,
     }

@@ -24,27 +24,20 @@
 //! clock, the disk and the network only through [`node::Node`] or [`drop_in`]. Its timers come from `tokio::time`,
 //! which the simulator controls.
 
-#[doc(hidden)]
 pub mod annotations;
-#[doc(hidden)]
 pub mod catalog;
-#[doc(hidden)]
 pub mod causes;
 pub mod clients;
 pub mod drop_in;
-#[doc(hidden)]
 pub mod hooks;
 pub mod net;
 pub mod node;
 pub mod platform;
-#[doc(hidden)]
 pub mod redis;
-#[doc(hidden)]
 pub mod sync;
 pub mod system;
 // This module is not behind a Cargo feature, because a feature would make `cargo test` rebuild every crate that
 // `cargo build` has already built.
-#[doc(hidden)]
 pub mod test_cluster;
 
 /// The version of `rand` whose traits [`Node::rng`](node::Node::rng) implements.

@@ -19,6 +19,7 @@ use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
 use crate::node::rng::labeled_rng;
 use crate::node::{Node, NodeError, NodeFuture};
+use crate::system::parameters::Parameters;
 
 /// A cluster whose nodes all run the same code.
 pub struct Cluster {
@@ -38,6 +39,7 @@ pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
         id: name.into(),
         peers: Vec::new(),
         cookie: "cookie".into(),
+        parameters: Parameters::DEFAULTS,
         rng: labeled_rng(1, name),
         disk: disk.disk(),
         clock: Clock::default(),

@@ -13,7 +13,6 @@
 //! | [`api`], [`client`](netsplit_runtime::clients::groups) | The HTTP API and its client |
 //! | [`partial_mesh`] | A variant in which each node connects to only a few neighbors |
 
-#[doc(hidden)]
 pub mod api;
 pub mod partial_mesh;
 

@@ -22,7 +22,6 @@
 //! | [`api`], [`client`](netsplit_runtime::clients::leader) | The HTTP API and its client |
 //! | [`buggy`] | Buggy variants |
 
-#[doc(hidden)]
 pub mod api;
 pub mod buggy;
 mod job;

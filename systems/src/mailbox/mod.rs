@@ -11,7 +11,6 @@
 //! | `inbox` | The received messages |
 //! | [`api`], [`client`](netsplit_runtime::clients::mailbox) | The HTTP API and its client |
 
-#[doc(hidden)]
 pub mod api;
 mod channel;
 mod inbox;

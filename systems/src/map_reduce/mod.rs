@@ -14,7 +14,6 @@
 //! | `coordinator` | Persists this node's jobs and runs them to completion |
 //! | [`api`], [`client`](netsplit_runtime::clients::map_reduce) | The HTTP API and its client |
 
-#[doc(hidden)]
 pub mod api;
 mod coordinator;
 mod reducer;

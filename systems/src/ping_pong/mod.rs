@@ -14,7 +14,6 @@
 //! | `variant` | The settings of the variants, and the start of a node |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 
-#[doc(hidden)]
 pub mod api;
 mod catalog;
 mod consumer;

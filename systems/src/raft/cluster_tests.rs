@@ -196,7 +196,7 @@ fn lease_read_after_failover(jump_ms: i64) -> Option<String> {
     let shared_clock = leader_clock.clone();
     let mut cluster = Cluster::start_node(3, move |node| {
         let clock = if node.id == node_id(1) { shared_clock.clone() } else { Clock::default() };
-        node::start(Node { net: node.net.clone().with_parameters(LEASE), clock, ..node }, SafetyRules::ALL)
+        node::start(Node { parameters: LEASE, clock, ..node }, SafetyRules::ALL)
     });
     cluster.run_client(|net| async move {
         let mut http = client_after_election(net).await;

@@ -120,7 +120,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         let service = Service::new(&node, incarnation, peers.clone(), event_sender.clone(), leader.clone());
         // Trade-off in `raft-stale-read`.
         let read_kind = if rules.is_enabled(SafetyRule::ReadFromLeader) {
-            ReadKind::new(node.parameters())
+            ReadKind::new(node.parameters)
         } else {
             ReadKind::BeforeLog
         };

@@ -122,7 +122,7 @@ impl ReadKind {
 }
 
 pub(super) fn election_timeout(node: &Node) -> ElectionTimeout {
-    match node.parameters().duration(&ELECTION_TIMEOUT) {
+    match node.parameters.duration(&ELECTION_TIMEOUT) {
         Some(base) => ElectionTimeout { base, scale: 1 },
         None => ElectionTimeout { scale: node.net.timeout_scale(), ..ElectionTimeout::DEFAULT },
     }
@@ -131,5 +131,5 @@ pub(super) fn election_timeout(node: &Node) -> ElectionTimeout {
 /// Returns whether `node` waits for the first node to win the first election. A study puts that node into the region
 /// that the parameters name.
 pub(super) fn yields_first_election(node: &Node) -> bool {
-    node.parameters().get(&REGION).is_some() && node.all_nodes()[0] != node.id
+    node.parameters.get(&REGION).is_some() && node.all_nodes()[0] != node.id
 }

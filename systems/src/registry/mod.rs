@@ -18,7 +18,6 @@
 //! | [`consistent`] | A registry built on a replicated log, in which a name never has two holders |
 //! | [`api`], [`client`](netsplit_runtime::clients::registry) | The HTTP API of both registries, and its client |
 
-#[doc(hidden)]
 pub mod api;
 pub mod available;
 pub mod consistent;

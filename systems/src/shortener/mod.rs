@@ -178,7 +178,6 @@ pub trait Links: Send + Sync + 'static {
 
     /// Executes a write. A built-in store that passes all writes on as messages implements this method instead of the
     /// method of each write.
-    #[doc(hidden)]
     async fn write_link(&self, write: Write) -> Result<WriteResult, Unavailable> {
         match write {
             Write::Create { code, url } => self.create(&code, &url).await,

@@ -34,7 +34,6 @@
 //!
 //! Sources: Swarm 3.4 (`Swarm.Tracker`) and Horde 0.9 (its guides on eventual consistency and on state handoff).
 
-#[doc(hidden)]
 pub mod api;
 pub mod buggy;
 mod children;

@@ -1,6 +1,5 @@
 //! The description of a system, re-exported from `netsplit-runtime`, and the deliberate bugs of the example systems.
 
-#[doc(hidden)]
 pub mod bugs;
 pub(crate) mod claims;
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::scenario_coverage::RunCoverage;
-use netsplit_core::system_name::SystemName;
+use netsplit_core::system_name::split_model;
 use netsplit_programs::diagnosis::checks::goals::Goals;
 use netsplit_programs::diagnosis::records::node_errors::CRASH_ERROR_KIND;
 use netsplit_programs::diagnosis::{crashes, server_errors};
@@ -143,11 +143,9 @@ pub struct RunSummary {
     pub again: Option<String>,
     /// Whether the run reached each condition that must be true at least once in the campaign.
     #[serde(default, skip_serializing_if = "Goals::is_empty")]
-    #[doc(hidden)]
     pub sometimes: Goals,
     /// The guesses on which the verdict depends.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub guesses: Vec<String>,
 }
 
@@ -173,7 +171,7 @@ pub struct RunFinding {
 impl RunFinding {
     /// Returns the signature of this finding in `system`.
     pub fn signature(&self, system: &str) -> Signature {
-        let system = SystemName::parse(system).variant;
+        let system = split_model(system).0;
         Signature { system: system.into(), checker: self.checker.clone(), anomaly: self.anomaly.clone() }
     }
 

@@ -6,12 +6,14 @@ use std::time::Duration;
 
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::judge::scenario_coverage::RunCoverage;
+use netsplit_core::pipeline::Contents;
 use netsplit_programs::config_types::ProgramCluster;
 
 use super::clock::now;
 use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
 use crate::judge::Signature;
+use crate::pipeline;
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
@@ -94,15 +96,15 @@ fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, Ba
 
 /// Executes a run and returns its summary.
 fn run_and_summarize(case: Case) -> RequestResult<Response> {
-    let trial = Trial::outline(case)?;
-    let assessment = trial.assess();
+    let trial = pipeline::run(case).map_err(|run| run.reason)?;
+    let assessment = trial.assessment();
     if assessment.porcupine.disagreed > 0 {
         return Err(keep_disputed_run(&trial).into());
     }
 
     Ok(Response {
         reply: Reply::Ran(RunSummary::from_trial(&trial)),
-        assessment: Some(assessment),
+        assessment: Some(assessment.clone()),
         coverage: RunCoverage::new(&trial.case, &trial.results),
     })
 }
@@ -112,7 +114,7 @@ fn run_and_summarize(case: Case) -> RequestResult<Response> {
 fn keep_disputed_run(trial: &Trial) -> String {
     let dir =
         std::env::temp_dir().join(format!("netsplit-{}-{}", std::process::id(), capsule::run_dir_name(&trial.case)));
-    match trial.files(&dir, None, None).and_then(|files| capsule::write_run_dir(&dir, &files)) {
+    match trial.write(&dir) {
         Ok(()) => format!("{DISAGREEMENT} with the files in {}", dir.display()),
         Err(error) => format!("{DISAGREEMENT}; cannot write {}: {error}", dir.display()),
     }
@@ -137,12 +139,11 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> RequestResult<Shr
         send_heartbeat();
         request.most_ms.is_some_and(|timeout_ms| start_time.elapsed() >= Duration::from_millis(timeout_ms))
     };
-    let ShrinkResult { mut trial, is_minimal, .. } =
+    let ShrinkResult { trial, is_minimal, .. } =
         counterexamples::shrink_bounded(trial, signature, request.most, &heartbeat_and_check_timeout)?;
-    trial.results.put_first(signature);
 
     let write_result =
-        trial.files(&request.name, None, None).and_then(|files| capsule::write_run_dir(&request.folder, &files));
+        trial.files(&request.name, Contents::Reports).and_then(|files| capsule::write_run_dir(&request.folder, &files));
     write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
     let evidence = trial.results.evidence_of(signature);
     let liveness_summary = || trial.results.stuck.first().map_or_default(ToString::to_string);

@@ -72,7 +72,10 @@ impl Stage {
 
     fn save_failure(&'static self, trial: &Trial, dir: &Path) -> Result<StageResult> {
         let run_dir = dir.join(FAILED_RUN_DIR);
-        trial.write(&run_dir, None).map_err(|error| CampaignError::Files(run_dir, error))?;
+        trial
+            .write(&run_dir)
+            .and_then(|()| netsplit_core::capsule::update_latest_link(&run_dir))
+            .map_err(|error| CampaignError::Files(run_dir, error))?;
 
         let signatures = trial.signatures();
         let scenario = self.scenario(&trial.case.nemesis);

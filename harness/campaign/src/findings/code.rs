@@ -125,7 +125,7 @@ fn project_files(spec: &Spec, cluster: &ProgramCluster, registry: &Registry) -> 
     let mut files = cluster.without_secret_files(cluster.program_digests());
     files.retain(|name, _| cluster.config_dir().join(name).is_file());
     if let Ok(trial) = short_run.run(registry) {
-        files.extend(Capsule::new(&trial.case, &trial.results, None).with_file_digests(&trial.recording).files);
+        files.extend(Capsule::new(&trial.case, &trial.results).with_file_digests(&trial.recording).files);
     }
     files.retain(|name, _| Path::new(name).is_relative());
     files.insert("the config".to_owned(), file_digest(config_file).ok()?);

@@ -67,11 +67,9 @@ pub struct Outcome {
     pub cut_short: Vec<String>,
     /// The names of the `sometimes` checks and assertions that were true in no run. A single shard has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub never_observed: Vec<String>,
     /// The guesses on which the verdict of any run depends.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub guesses: Vec<String>,
 }
 

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use netsplit_core::system_name::SystemName;
+use netsplit_core::system_name::split_model;
 use netsplit_programs::ProgramRegistry;
 use netsplit_programs::config_types::ProgramCluster;
 use serde::{Deserialize, Serialize};
@@ -35,7 +35,7 @@ impl Cell {
 
     /// Returns the name of the system, without a model.
     pub fn system_name(&self) -> &str {
-        SystemName::parse(&self.system).variant
+        split_model(&self.system).0
     }
 }
 
@@ -111,7 +111,7 @@ impl RunParams {
 
     fn config(&self) -> Config {
         let RunParams { cell, size, .. } = self.clone();
-        let SystemName { variant, model, .. } = SystemName::parse(&cell.system);
+        let (variant, model) = split_model(&cell.system);
         Config {
             system: variant.to_owned(),
             model,

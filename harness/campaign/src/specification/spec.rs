@@ -99,7 +99,6 @@ impl Spec {
     }
 
     /// Like [`Spec::from_options`], but checks every system against `model` instead of its own guarantee.
-    #[doc(hidden)]
     pub fn with_model(
         options: CampaignOptions,
         model: Option<Model>,
@@ -256,7 +255,6 @@ impl Spec {
     }
 
     /// Returns `campaign`, followed by the name if the campaign has one.
-    #[doc(hidden)]
     pub fn title(&self) -> String {
         if self.name == DEFAULT_NAME { self.name.clone() } else { format!("campaign {}", self.name) }
     }

@@ -82,13 +82,11 @@ impl Spec {
     }
 
     /// Returns the number of canary runs in this shard.
-    #[doc(hidden)]
     pub fn shard_canary_runs(&self) -> u64 {
         self.canary_runs.saturating_add(self.shard.count() - self.shard.index()) / self.shard.count()
     }
 
     /// Like [`Self::shard_runs`], but without the canary runs.
-    #[doc(hidden)]
     pub fn shard_scenario_runs(&self) -> Option<u64> {
         Some(self.shard_runs()? - self.shard_canary_runs())
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Value, Verdict};
+use netsplit_core::plan::Delay;
 use netsplit_workloads::Op;
 
 use super::MeasureError;
@@ -16,7 +17,7 @@ use crate::metrics::freshness::Freshness;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use crate::shrink::{Options, search_limits, shrink_if, work};
+use crate::shrink::{Options, search_limits, shrink, work};
 use crate::table::{Occurrence, Profile};
 
 /// The wall-clock time for shrinking one anomaly of a real program.
@@ -50,13 +51,11 @@ impl Example {
             return Ok(Example { trial });
         };
         let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work::DEFAULT_WORK_LIMIT);
-        let options = Options { jobs: 1, budget, stop, progress: &|_, _| () };
         // The same signature can stand for another anomaly, such as a lost write for a stale read.
-        let kept_anomaly = anomaly.clone();
-        let guard = Box::new(move |trial: &Trial| shows(trial, &kept_anomaly));
+        let condition = &|trial: &Trial| shows(trial, anomaly);
+        let options = Options { budget, max_work, condition, stop, ..Options::default() };
         // The original run still shows the anomaly if it cannot be shrunk.
-        let mut trial =
-            shrink_if(trial.clone(), &signature, &options, max_work, guard).map_or(trial, |shrunk| shrunk.trial);
+        let mut trial = shrink(trial.clone(), &signature, &options).map_or(trial, |shrunk| shrunk.trial);
         put_evidence_first(&mut trial, anomaly);
         Ok(Example { trial })
     }
@@ -67,8 +66,11 @@ fn run_simplest(case: &Case, anomaly: &Anomaly) -> Result<Trial, MeasureError> {
     let mut plans = Vec::new();
     if let Some(focused) = focus_on_key(case, anomaly) {
         // An example with one latency for each link is easier to shrink and to follow.
-        let links = focused.latencies.chunk_by(|a, b| a.a == b.a && a.b == b.b);
-        let latencies = links.map(|choices| choices[choices.len() / 2].clone()).collect();
+        let mut latencies = focused.latencies.clone();
+        for link in &mut latencies {
+            let choices_ms = link.ms.choices();
+            link.ms = Delay::Fixed(choices_ms[choices_ms.len() / 2]);
+        }
         let tick_ms = if focused.settings().has_expensive_runs { focused.tick_ms } else { TICK_MS };
         plans.push(Plan { tick_ms, latencies, ..focused.plan.clone() });
         plans.push(focused.plan);
@@ -134,7 +136,7 @@ fn focus_on_key(case: &Case, anomaly: &Anomaly) -> Option<Case> {
     let needs_final_reads = anomaly.name == LOST_WRITE;
     let mut plan = case.plan.clone();
     plan.setup.retain(has_key);
-    plan.finale.retain(|op| needs_final_reads && has_key(op));
+    plan.retain_final_ops(|op| needs_final_reads && has_key(op));
     for script in &mut plan.scripts {
         script.retain(|request| has_key(&request.op) && !(needs_final_reads && request.op.f == "read"));
     }

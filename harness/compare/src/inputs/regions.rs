@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use netsplit_core::plan::Delay;
 use netsplit_runtime::node::REDIS_HOST;
 
 use crate::plan::case::Case;
@@ -61,7 +62,7 @@ impl Regions {
 
     /// Returns the uniform latency for which a plan gets timeouts and phases that suit these regions.
     pub fn equivalent_latency(&self) -> LinkLatency {
-        let slowest_link = Latency { a: String::new(), b: String::new(), ms: self.slowest_ms() };
+        let slowest_link = Latency { a: String::new(), b: String::new(), ms: Delay::Fixed(self.slowest_ms()) };
         let ms = LinkLatency::default().most_ms * u64::from(min_timeout_scale(&[slowest_link]));
         LinkLatency { least_ms: ms, most_ms: ms }
     }
@@ -195,16 +196,15 @@ impl Placement {
     /// Sets the latency of every link of `plan`. Without a `client_region`, the simulated clients are next to every node,
     /// and their distance is added to the history.
     pub(crate) fn set_latencies(&self, plan: &mut Plan, has_jitter: bool, client_region: Option<usize>) {
-        let with_latencies = |link: Latency| {
+        for link in &mut plan.latencies {
             let ends = [&link.a, &link.b].map(|host| self.region_of(host).or(client_region));
             let latencies_ms = match ends {
                 [Some(a), Some(b)] if has_jitter => self.regions.latencies_ms(a, b),
                 [Some(a), Some(b)] => vec![self.regions.one_way_ms[a][b]],
                 _ => vec![self.regions.one_way_ms[0][0]],
             };
-            latencies_ms.into_iter().map(move |ms| Latency { ms, ..link.clone() })
-        };
-        plan.latencies = std::mem::take(&mut plan.latencies).into_iter().flat_map(with_latencies).collect();
+            link.ms = Delay::from_iter(latencies_ms);
+        }
     }
 }
 

@@ -31,7 +31,7 @@ pub struct Freshness {
 
 impl Freshness {
     /// Measures a run. The shares are empty unless its workload and its test setup allow that.
-    pub fn new(Trial { case, recording, results }: &Trial) -> Freshness {
+    pub fn new(Trial { case, recording, results, .. }: &Trial) -> Freshness {
         Freshness::of_run(&Run::new(case, recording).facts, results)
     }
 

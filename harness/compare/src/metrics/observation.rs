@@ -79,7 +79,7 @@ impl Figures {
 impl Observation {
     pub(crate) fn new(completed_run: &CompletedRun<'_>, history: &History) -> Observation {
         let CompletedRun { run, trial, clients, .. } = *completed_run;
-        let Trial { case, recording, results } = trial;
+        let Trial { case, recording, results, .. } = trial;
         let judged_run = judge::Run::as_seen(case, recording, history);
         let facts = &judged_run.facts;
         let freshness = completed_run.freshness(facts);

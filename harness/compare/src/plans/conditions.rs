@@ -19,7 +19,7 @@ use super::{Probe, Scenario};
 use crate::inputs::regions::{Jitter, Placement};
 use crate::inputs::{ComparisonSettings, has_cache};
 use crate::plan::case::Case;
-use crate::plan::{BadConfig, Config, Latency, LinkLatency, Plan};
+use crate::plan::{BadConfig, Config, LinkLatency, Plan};
 
 static REFERENCE: System = System {
     name: "comparison-reference",
@@ -132,9 +132,9 @@ fn vary_links(case: &mut Case, range: LinkLatency) {
     }
 
     let step_ms = usize::try_from(LinkLatency::default().least_ms).expect("a tick is short");
-    for link in std::mem::take(&mut case.plan.latencies) {
-        let latencies_ms = if link.ms == 0 { 0..=0 } else { range.least_ms..=range.most_ms };
-        case.plan.latencies.extend(latencies_ms.step_by(step_ms).map(|ms| Latency { ms, ..link.clone() }));
+    for link in &mut case.plan.latencies {
+        let latencies_ms = if link.ms.max() == 0 { 0..=0 } else { range.least_ms..=range.most_ms };
+        link.ms = latencies_ms.step_by(step_ms).collect();
     }
 }
 

@@ -79,6 +79,7 @@ pub(super) struct Planner<'a> {
     /// The setup, the final reads and the keys of the default workload, if the run has it.
     setup: Vec<Op>,
     final_reads: Vec<Op>,
+    quiet_phase: Vec<Op>,
     taken_keys: BTreeSet<String>,
     key_count: usize,
     /// The keys that must exist.
@@ -101,6 +102,7 @@ impl<'a> Planner<'a> {
             sessions: Vec::new(),
             setup: Vec::new(),
             final_reads: Vec::new(),
+            quiet_phase: Vec::new(),
             taken_keys: BTreeSet::new(),
             key_count: 0,
             used_keys: BTreeSet::new(),
@@ -136,7 +138,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the longest round trip of the run.
     pub(super) fn round_trip_ms(&self) -> u64 {
-        2 * self.case.latencies.iter().map(|link| link.ms).max().unwrap_or_default()
+        2 * self.case.latencies.iter().map(|link| link.ms.max()).max().unwrap_or_default()
     }
 
     /// Returns the lowest unused key. Shrinking finds a link by trying every lower number.
@@ -227,6 +229,7 @@ impl<'a> Planner<'a> {
         apply_default_workload(self.case, period_ms.end - period_ms.start);
         self.setup = take(&mut self.case.plan.setup);
         self.final_reads = take(&mut self.case.plan.finale);
+        self.quiet_phase = take(&mut self.case.plan.quiet_phase);
         let is_independent = has_independent_requests(self.case);
 
         for mut script in take(&mut self.case.plan.scripts) {
@@ -262,12 +265,14 @@ impl<'a> Planner<'a> {
     pub(super) fn limit_final_reads(&mut self, end_ms: u64) {
         let keys = self.keys_written_before(end_ms);
         self.final_reads.retain(|read| keys.contains(read.key()));
+        self.quiet_phase.retain(|request| keys.contains(request.key()));
     }
 
     /// Ends the run with its main phase. Call this after the last update has been planned.
     pub(super) fn skip_final_reads(&mut self) {
         self.written_keys.clear();
         self.final_reads.clear();
+        self.quiet_phase.clear();
         self.case.plan.quiet_ms = 0;
     }
 
@@ -294,6 +299,7 @@ impl<'a> Planner<'a> {
         let plan = &mut self.case.plan;
         plan.setup = [self.setup, creations].concat();
         plan.finale = [self.final_reads, reads].concat();
+        plan.quiet_phase = self.quiet_phase;
         plan.length_ms = plan.start_ms + length_ms;
         if self.has_cache && plan.schedule.is_empty() {
             plan.quiet_ms = plan.quiet_ms.min(MAX_CACHE_FILL_MS);

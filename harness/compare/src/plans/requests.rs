@@ -55,6 +55,7 @@ pub(super) fn apply_default_workload(case: &mut Case, length_ms: u64) {
         }
         plan.setup = (RETARGET.setup)(&plan.scripts);
         plan.finale = read_all_keys(&plan.scripts);
+        plan.quiet_phase.clear();
     }
 }
 
@@ -112,8 +113,9 @@ pub(crate) fn lacks_updates(case: &Case) -> bool {
 /// Replaces the updates of a plan with new links, which the final reads then include.
 pub(super) fn replace_updates(plan: &mut Plan) {
     replace_updates_with_new_links(&mut plan.scripts);
-    if !plan.finale.is_empty() {
+    if plan.has_final_ops() {
         plan.finale = read_all_keys(&plan.scripts);
+        plan.quiet_phase.clear();
     }
 }
 

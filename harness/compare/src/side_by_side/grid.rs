@@ -46,14 +46,11 @@ fn to_cell(RequirementResult { status, evidence, .. }: &RequirementResult) -> Ta
 /// Omits the parameters that all variants of the same system share, unless the name is short anyway.
 fn shorten(label: &str, labels: &[&str]) -> String {
     const SHORT_LENGTH: usize = 16;
-    let name = SystemName::parse(label);
+    let names: Vec<SystemName<'_>> = [label].iter().chain(labels).map(|text| SystemName::parse(text)).collect();
+    let name = names[0];
     let system = name.base;
-    let variants: Vec<Vec<&str>> = labels
-        .iter()
-        .map(|other| SystemName::parse(other))
-        .filter(|other| other.base == system)
-        .map(SystemName::assignments)
-        .collect();
+    let variants: Vec<Vec<&str>> =
+        names.into_iter().filter(|other| other.base == system).map(SystemName::assignments).collect();
     let (shared, own): (Vec<&str>, Vec<&str>) = name
         .assignments()
         .into_iter()

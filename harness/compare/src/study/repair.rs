@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::parameters::{Domain, Parameter, REGION};
 
 use super::decision::Decision;
@@ -115,9 +114,9 @@ fn run_until_miss(
 /// Returns the variants that differ in one parameter, each with its assignment, such as `wait=1`.
 fn neighbors(profile: &Profile) -> Vec<(String, ComparedSystem)> {
     let ComparedSystem { system, registry, .. } = &profile.compared_system;
-    let parts = SystemName::parse(system.name);
-    let name = parts.base;
-    let assignments = parts.assignments();
+    let name = system.base_name();
+    let given = registry.variant(system.name, None).map_or_default(|variant| variant.parameters);
+    let assignments: Vec<String> = given.0.iter().map(|(name, value)| format!("{name}={value}")).collect();
 
     let mut neighbors = Vec::new();
     for parameter in registry.design(name).into_iter().flat_map(|design| design.parameters) {
@@ -126,7 +125,7 @@ fn neighbors(profile: &Profile) -> Vec<(String, ComparedSystem)> {
 
         for value in values_to_try(parameter, current, profile).into_iter().filter(|value| value != current) {
             let assignment = format!("{prefix}{value}");
-            let others = assignments.iter().copied().filter(|text| !text.starts_with(&prefix));
+            let others = assignments.iter().map(String::as_str).filter(|text| !text.starts_with(&prefix));
             let label = [name, &assignment].into_iter().chain(others).collect::<Vec<_>>().join(":");
             if let Ok(system) = registry.system(&label) {
                 neighbors.push((assignment, ComparedSystem { label, system, registry: registry.clone() }));

@@ -124,7 +124,7 @@ impl Profile {
     /// showed a bug in it.
     pub(crate) fn is_trade_off(&self) -> bool {
         self.has_deliberate_bug()
-            && is_trade_off(self.compared_system.system.name)
+            && is_trade_off(self.compared_system.system.base_name())
             && self.all_anomalies().all(|anomaly| anomaly.class != AnomalyClass::Bug)
     }
 

@@ -141,7 +141,7 @@ impl Scorecard {
         Scorecard {
             label: profile.label().to_owned(),
             system: compared_system.system.name,
-            settings: VariantSettings::new(&compared_system.registry, compared_system.system.name, profile.nodes)
+            settings: VariantSettings::new(&compared_system.registry, compared_system.system, profile.nodes)
                 .map_or_default(|settings| settings.values),
             service: profile.service(),
             nodes: profile.nodes,

@@ -10,15 +10,23 @@
 //! | Formats 4 to 12 | The same fields. A field that the format lacks has its default value. |
 //! | A model after the system's name, as in `crdt@linearizable` | The field `model` |
 //! | An entry in `syncs_ms` for every host, up to format 12 | The lowest becomes `normal_sync_ms`, if it is below 30 ms. |
+//! | A threshold among the nemeses, as in `crash,snapshot-entries=5` | The field `thresholds` |
+//! | Several entries in `latencies` for one link | One entry with a list of latencies |
+//! | Requests at the end of `finale` whose names start with `quiet-` | The field `quiet_phase` |
 //! | The capsule's `engine`, which only real programs had | `simulator`, whose numbers continue those of `engine` |
 //! | `redis-failover` with `wait`, in format 4 | The parameter `replication=batch` |
 //! | A playground address of formats 9 to 12, or without a format | The same steps |
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use netsplit_checker::specification::is_quiet;
+use netsplit_nemesis::NONE;
+use netsplit_workloads::quiet::covers_whole_api;
+
 use super::Capsule;
-use crate::plan::{CLIENTS, FORMAT, Plan};
-use crate::system_name::SystemName;
+use crate::plan::{CLIENTS, Delay, FORMAT, Plan};
+use crate::system_name::{SystemName, split_model};
 
 /// The formats that this version reads.
 pub const READABLE_FORMATS: RangeInclusive<u32> = 4..=FORMAT;
@@ -28,6 +36,9 @@ pub(super) fn upgrade(capsule: &mut Capsule) {
     if capsule.plan.model.is_none() {
         separate_model(&mut capsule.plan);
     }
+    separate_thresholds(&mut capsule.plan);
+    merge_links(&mut capsule.plan);
+    separate_quiet_phase(&mut capsule.plan);
     if capsule.plan.format <= 12 {
         separate_normal_disks(&mut capsule.plan);
     }
@@ -38,9 +49,40 @@ pub(super) fn upgrade(capsule: &mut Capsule) {
 }
 
 fn separate_model(plan: &mut Plan) {
-    let SystemName { variant, model, .. } = SystemName::parse(&plan.system);
+    let (variant, model) = split_model(&plan.system);
     plan.model = model;
     plan.system = variant.to_owned();
+}
+
+fn separate_thresholds(plan: &mut Plan) {
+    let mut nemeses = Vec::new();
+    for name in plan.nemesis.split(',') {
+        match name.split_once('=').map(|(threshold, value)| (threshold, value.parse())) {
+            Some((threshold, Ok(value))) => drop(plan.thresholds.insert(threshold.to_owned(), value)),
+            _ => nemeses.push(name),
+        }
+    }
+    plan.nemesis = if nemeses.is_empty() { NONE.name.to_owned() } else { nemeses.join(",") };
+}
+
+fn merge_links(plan: &mut Plan) {
+    let mut choices_ms: BTreeMap<(String, String), Vec<u64>> = BTreeMap::new();
+    for link in &plan.latencies {
+        choices_ms.entry((link.a.clone(), link.b.clone())).or_default().extend(link.ms.choices());
+    }
+    plan.latencies.retain_mut(|link| {
+        let Some(choices_ms) = choices_ms.remove(&(link.a.clone(), link.b.clone())) else { return false };
+        link.ms = Delay::from_iter(choices_ms);
+        true
+    });
+}
+
+fn separate_quiet_phase(plan: &mut Plan) {
+    if covers_whole_api(&plan.workload)
+        && let Some(start) = plan.finale.iter().position(|op| is_quiet(&op.f))
+    {
+        plan.quiet_phase.splice(..0, plan.finale.split_off(start));
+    }
 }
 
 fn separate_normal_disks(plan: &mut Plan) {

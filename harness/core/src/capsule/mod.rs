@@ -16,9 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use self::migration::READABLE_FORMATS;
 use crate::judge::{Overall, Results};
-#[doc(hidden)]
-pub use crate::output_dir::latest::require_replaceable_latest;
-pub use crate::output_dir::latest::{resolve_latest, update_latest_link};
+pub use crate::output_dir::latest::{require_replaceable_latest, resolve_latest, update_latest_link};
 #[doc(inline)]
 pub use crate::output_dir::write_atomically;
 use crate::output_dir::{self, Claim, Conflict};
@@ -27,10 +25,9 @@ use crate::plan::{BadConfig, Plan};
 use crate::recording::Recording;
 pub use crate::recording::{digest, transcript};
 use crate::registry::Registry;
-use crate::system_name::SystemName;
+use crate::system_name::split_model;
 use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
-#[doc(hidden)]
 pub use provenance::Provenance;
 pub use storage::{ProgramDigests, Storage};
 
@@ -157,7 +154,7 @@ struct PlanHeader {
 pub fn read_system_and_workload(path: &Path) -> Option<(String, String)> {
     let header: Header = serde_json::from_slice(&untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
     let plan = header.plan.filter(|_| header.what.as_deref() == Some(FILE_TYPE_MARKER))?;
-    plan.system.map(|system| SystemName::parse(&system).variant.to_owned()).zip(plan.workload)
+    plan.system.map(|system| split_model(&system).0.to_owned()).zip(plan.workload)
 }
 
 /// Returns the path of the capsule file. `path` is either the file itself or a run's directory.
@@ -168,11 +165,11 @@ pub fn capsule_path(path: &Path) -> PathBuf {
 
 impl Capsule {
     /// Creates the capsule for a finished run.
-    pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
+    pub fn new(plan: &Plan, results: &Results) -> Capsule {
         Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
-            redis_version,
+            redis_version: plan.deployment.redis_version(),
             programs: plan.deployment.stored_program_digests(),
             files: ProgramDigests::new(),
             simulator: SIMULATOR_REVISION,
@@ -192,7 +189,6 @@ impl Capsule {
 
     /// Adds the hashes of the host files that the run's programs read.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_file_digests(self, recording: &Recording) -> Capsule {
         Capsule { files: self.plan.deployment.file_digests(&recording.files_read), ..self }
     }
@@ -261,20 +257,18 @@ pub fn run_dir_name(plan: &Plan) -> String {
 }
 
 /// Like [`run_dir_name`], with another spelling of the plan's system.
-#[doc(hidden)]
 pub fn run_dir_name_for(system: &str, plan: &Plan) -> String {
     let to_safe_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-    let nemesis: String = plan.nemesis.chars().take(MAX_NEMESIS_NAME_CHARS).map(to_safe_char).collect();
+    let nemesis: String =
+        plan.nemeses_and_thresholds().chars().take(MAX_NEMESIS_NAME_CHARS).map(to_safe_char).collect();
     format!("{}-{}-{nemesis}-{}", crate::variant::file_name(system), plan.workload, plan.seed)
 }
 
 /// The names of the files that a run directory can have.
-#[doc(hidden)]
 pub const RUN_FILES: [&str; 8] =
     ["capsule.json", "results.json", "history.jsonl", "history.csv", LOG_FILE, "report.html", "report.md", FIGURE_FILE];
 
 /// The name of the figure that `report.md` embeds.
-#[doc(hidden)]
 pub const FIGURE_FILE: &str = "figure.svg";
 
 /// The output files of a run, as pairs of file name and contents.
@@ -286,22 +280,19 @@ pub(crate) fn serialize_files(
     recording: &Recording,
     history: &History,
     results: &impl Serialize,
-    reports: OutputFiles,
 ) -> io::Result<OutputFiles> {
     let serialize_history = |format| {
         let mut bytes = Vec::new();
         formats::write(format, history, &mut bytes).map(|()| bytes)
     };
     let provenance = capsule.plan.deployment.provenance(recording);
-    let mut files = vec![
+    Ok(vec![
         ("capsule.json", untrusted::pretty_json(&Capsule { provenance, ..capsule.to_stored() }).into_bytes()),
         ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", serialize_history(Format::Jsonl)?),
         ("history.csv", serialize_history(Format::Csv)?),
         (LOG_FILE, capsule.plan.deployment.log_file(recording).into_bytes()),
-    ];
-    files.extend(reports);
-    Ok(files)
+    ])
 }
 
 /// Writes a run's output files to `dir`, and removes those of an earlier run. Other files in `dir` are kept, and it is an

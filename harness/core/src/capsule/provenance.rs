@@ -48,7 +48,7 @@ impl Provenance {
         Provenance {
             contents: ContentDigest::new(recording),
             host: Host::current(fixed_addresses),
-            search_paths: recording.contents.annotations.search_paths.clone(),
+            search_paths: recording.annotations.search_paths.clone(),
         }
     }
 

@@ -30,6 +30,11 @@ pub trait Storage {
         ProgramDigests::new()
     }
 
+    /// Returns the version of the real Redis server that the nodes use.
+    fn redis_version(&self) -> Option<String> {
+        None
+    }
+
     /// Returns the digests of the host files that a run has read.
     fn file_digests(&self, _files_read: &[PathBuf]) -> ProgramDigests {
         ProgramDigests::new()
@@ -42,7 +47,7 @@ pub trait Storage {
 
     /// Returns the contents of `log.txt`.
     fn log_file(&self, recording: &Recording) -> String {
-        recording.log.clone()
+        recording.log.to_string()
     }
 
     /// Lets later commands of this user replay a saved run.

@@ -82,6 +82,8 @@ pub struct OuterPhases {
     pub setup: Vec<Op>,
     /// The operations that show the state of the system after the faults.
     pub final_ops: Vec<Op>,
+    /// The requests of the quiet phase, which follows `final_ops`.
+    pub quiet_phase: Vec<Op>,
     /// The nodes that can receive an operation of `final_ops`.
     pub final_nodes: Vec<String>,
 }

@@ -64,7 +64,7 @@ pub type CallAttempt<'a> = LocalBoxFuture<'a, Result<(), CallError>>;
 
 /// The set of runs that a command line generates.
 pub struct RunSelection<'p> {
-    /// The duration of a run, the total request rate and the number of clients. This is `None` for a shrunk plan.
+    /// The duration of a run, the total request rate and the number of clients. This is `None` if they are not known.
     pub load_params: Option<(Duration, u32, usize)>,
     /// The names of the nemeses, separated by commas.
     pub nemesis: &'p str,

@@ -48,7 +48,12 @@ impl Pace {
             } else {
                 Fault::Crash { hosts: vec![target] }
             };
-            let plan = Plan { finale: Vec::new(), quiet_ms: 0, ..with_fault_in_middle(base, Some(&fault)) };
+            let plan = Plan {
+                finale: Vec::new(),
+                quiet_phase: Vec::new(),
+                quiet_ms: 0,
+                ..with_fault_in_middle(base, Some(&fault))
+            };
             let case = base.with_plan(plan)?;
             pace.add_run(
                 &case,

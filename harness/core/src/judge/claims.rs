@@ -5,12 +5,11 @@ use netsplit_runtime::system::{Claim, LossReason, System};
 
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::system_name::SystemName;
 
-/// Returns whether the variant with this name is tested for more than it guarantees, instead of having a bug. Such a
+/// Returns whether the variant with this base name is tested for more than it guarantees, instead of having a bug. Such a
 /// test shows the cost of a configuration that people deploy on purpose.
 pub fn is_trade_off(name: &str) -> bool {
-    FlawedVariant::find(SystemName::parse(name).base).is_some_and(|variant| variant.kind == FlawKind::TradeOff)
+    FlawedVariant::find(name).is_some_and(|variant| variant.kind == FlawKind::TradeOff)
 }
 
 /// Returns the guarantees that a system really makes. A preset has those of its parameters.
@@ -21,7 +20,7 @@ pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
 
 /// Returns the guarantees that a system is meant to make, including those that a deliberate bug breaks.
 pub(super) fn intended_claims(registry: &Registry, system: &System) -> Vec<Claim> {
-    let is_tested_for_more = is_trade_off(system.name) && system.claims.iter().any(|claim| claim.weakened);
+    let is_tested_for_more = is_trade_off(system.base_name()) && system.claims.iter().any(|claim| claim.weakened);
     if is_tested_for_more { actual_claims(registry, system) } else { system.claims.to_vec() }
 }
 
@@ -29,11 +28,14 @@ pub(super) fn intended_claims(registry: &Registry, system: &System) -> Vec<Claim
 pub(super) fn declared_loss_reasons(case: &Case) -> Option<&'static [LossReason]> {
     let registry = &case.registry;
     let mut name = case.plan.system.as_str();
+    let mut base = case.system.base_name();
     loop {
-        let base = SystemName::parse(name).base;
         let parameters = registry.preset(base);
         match FlawedVariant::find(base) {
-            Some(flawed) if parameters.is_none() && registry.design(base).is_none() => name = flawed.correct_system,
+            Some(flawed) if parameters.is_none() && registry.design(base).is_none() => {
+                name = flawed.correct_system;
+                base = name;
+            }
             _ => {
                 return registry
                     .variant(parameters.as_deref().unwrap_or(name), Some(case.nodes.len()))

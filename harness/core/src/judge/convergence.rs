@@ -84,6 +84,6 @@ pub fn convergence_time(plan: &Plan, reads: &[FinalRead<'_>]) -> Option<Duration
     }
     let request_node_pairs: BTreeSet<_> = successful_reads().map(|read| (read.asked, read.node)).collect();
     let last_completion = successful_reads().map(|read| read.at).max()?;
-    (request_node_pairs.len() == plan.final_reads().len() * plan.finale_nodes.len())
+    (request_node_pairs.len() == plan.finale.len() * plan.finale_nodes.len())
         .then(|| last_completion.saturating_sub(plan.main_phase().end))
 }

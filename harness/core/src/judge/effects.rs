@@ -192,7 +192,7 @@ impl StepContext<'_> {
         let MessageLog { hosts, messages } = &self.recording.record;
         let index_at = |ms: u64| messages.partition_point(|message| message.time_ns < ms * 1_000_000);
         let connection_of = |message: &Message| (message.from, message.to, message.port, message.dialled);
-        let max_latency_ms = self.plan.latencies.iter().map(|link| link.ms).fold(self.plan.tick_ms, u64::max);
+        let max_latency_ms = self.plan.latencies.iter().map(|link| link.ms.max()).fold(self.plan.tick_ms, u64::max);
 
         let mut count = 0;
         for (from_ms, to_ms) in self.step.active_intervals(self.plan.length_ms) {

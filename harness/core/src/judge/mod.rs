@@ -23,7 +23,7 @@ macro_rules! add_fields {
 }
 
 pub mod assessment;
-#[doc(hidden)]
+pub(crate) mod attribution;
 pub mod availability;
 pub mod claims;
 pub mod contract;
@@ -38,7 +38,6 @@ pub mod invariants;
 pub mod misconfiguration_hint;
 pub mod precedence;
 mod run;
-#[doc(hidden)]
 pub mod scenario_coverage;
 pub mod signature;
 pub mod sources;
@@ -65,7 +64,6 @@ use crate::plan::case::Case;
 use crate::recording::{Recording, StuckNode, digest};
 
 /// The pseudo-checker name that replaces all checker results when the test is misconfigured.
-#[doc(hidden)]
 pub const SETUP_CHECKER: &str = "test-setup";
 
 /// The overall verdict of a run, ordered from least to most severe.
@@ -101,7 +99,6 @@ impl Overall {
     }
 
     /// Returns whether the run neither passed nor failed.
-    #[doc(hidden)]
     pub fn is_inconclusive(self) -> bool {
         matches!(self, Overall::Vacuous | Overall::Unknown)
     }
@@ -194,7 +191,6 @@ impl Results {
 
     /// Returns `false` if the checkers were skipped because the test is misconfigured or needs a feature that the
     /// simulation lacks.
-    #[doc(hidden)]
     pub fn was_checked(&self) -> bool {
         !self.verdicts.iter().any(|result| result.checker == SETUP_CHECKER)
     }
@@ -205,7 +201,6 @@ impl Results {
     }
 
     /// Moves the evidence of `signature` to the front. Reports and later commands follow the first finding.
-    #[doc(hidden)]
     pub fn put_first(&mut self, signature: &Signature) {
         if self.evidence().next().map(|(_, first)| first) == self.evidence_of(signature) {
             return;

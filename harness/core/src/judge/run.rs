@@ -49,10 +49,10 @@ impl<'r> Run<'r> {
 
     /// Like [`Run::new`], but the facts are those of the history as distant clients saw it.
     pub fn as_seen(case: &'r Case, recording: &'r Recording, seen: &'r History) -> Run<'r> {
-        let mut run = Run::of_history(case, seen, &recording.contents.annotations.errors);
+        let mut run = Run::of_history(case, seen, &recording.annotations.errors);
         if run.contract.loss_reasons.as_ref().is_some_and(|reasons| reasons.contains(&LossReason::LostDisk)) {
             run.contract.surviving_writes = surviving_copies::find(case, recording, &run.facts);
-            run.has_unknown_copies = case.may_lose_disks() && recording.contents.annotations.storage.is_incomplete;
+            run.has_unknown_copies = case.may_lose_disks() && recording.annotations.storage.is_incomplete;
         }
         Run { history: &recording.history, ..run }
     }
@@ -178,7 +178,7 @@ fn schema(case: &Case, history: &History) -> Schema {
     let settled_at = case.settled_at();
     let first_final_read = history.events().find(|event| event.time >= settled_at);
     // Shrinking can remove the final reads, and then a late read must not count as final.
-    let final_from = (!case.finale.is_empty()).then(|| first_final_read.map_or(u64::MAX, |event| event.index));
+    let final_from = (case.has_final_ops()).then(|| first_final_read.map_or(u64::MAX, |event| event.index));
 
     let is_unread = |node: &String| !case.finale_nodes.contains(node) && !case.dead.contains(node);
     let has_unread_node = case.client_facing_nodes().iter().any(is_unread);

@@ -63,7 +63,7 @@ impl Sources for CommonSources<'_> {
 impl CommonSources<'_> {
     /// Such a run is undecided instead of vacuous, because a Rust test ignores a vacuous run if another seed passes.
     fn unsupported_features(&self) -> Vec<Detection> {
-        let annotations = &self.recording.contents.annotations;
+        let annotations = &self.recording.annotations;
         let names: Vec<String> =
             annotations.unsupported_redis_commands.iter().map(|name| format!("`{name}`")).collect();
 

@@ -21,7 +21,9 @@ use crate::plan::case::Case;
 use crate::plan::default_mix::is_ping_pong_or_shortener;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
-use crate::system_name::{self, SystemName};
+use crate::system_name::{
+    split_model, {self},
+};
 
 /// The actor of the last event of a stored history, which holds the [`Label`].
 pub const LABEL_ACTOR: &str = "netsplit";
@@ -110,7 +112,7 @@ impl Label {
 
         let registry = registry.clone().with_only_system(Box::leak(Box::new(system)));
         let mut case = Case::generate(0, &config, &registry).ok()?;
-        let SystemName { variant, model, .. } = SystemName::parse(&self.system);
+        let (variant, model) = split_model(&self.system);
         variant.clone_into(&mut case.plan.system);
         case.plan.model = model;
         case.plan.start_ms = self.start_ms.into();

@@ -57,7 +57,7 @@ fn surviving_copies<'r>(
     recording: &'r Recording,
     damaged_until: &BTreeMap<&str, Duration>,
 ) -> Vec<(&'r str, &'r StoredValue)> {
-    let storage = &recording.contents.annotations.storage;
+    let storage = &recording.annotations.storage;
 
     let mut copies = Vec::new();
     for (&index, value) in &storage.values {

@@ -54,7 +54,7 @@ pub(super) fn is_fault_free(case: &Case) -> bool {
 /// timeout.
 pub(super) fn has_fast_links(case: &Case) -> bool {
     let max_latency_ms = LinkLatency::default().most_ms;
-    case.latencies.iter().all(|link| link.ms <= max_latency_ms)
+    case.latencies.iter().all(|link| link.ms.max() <= max_latency_ms)
 }
 
 /// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in
@@ -66,7 +66,7 @@ pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
 }
 
 fn find_failing_quiet_request(case: &Case, operations: &[Operation<'_>]) -> Option<CheckerResult> {
-    if case.quiet_requests().is_empty() || case.has_unclaimed_faults() {
+    if case.quiet_phase.is_empty() || case.has_unclaimed_faults() {
         return None;
     }
 

@@ -13,7 +13,6 @@ use crate::untrusted;
 pub const GENERATED_CONFIG_HEADER: &str = "# `netsplit grade` overwrites this file.";
 
 /// The last line of `report.md`, which is its only text that `report.html` lacks.
-#[doc(hidden)]
 pub const PAGE_REFERENCE: &str = "Open [report.html](report.html) in a browser for all events and the statistics.\n";
 
 // The beginnings of files. In a pattern, `*` matches any text, `@` matches a number, and `~` matches any spaces.

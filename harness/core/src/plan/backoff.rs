@@ -18,9 +18,8 @@ const MAX_RTO_MS: u64 = 120_000;
 impl Plan {
     /// Returns the time at which the final reads start. The quiet period before them begins once all faults have healed
     /// and every connection has retransmitted.
-    #[doc(hidden)]
     pub fn settled_ms(&self) -> u64 {
-        let needs_backoff = self.nodes.len() > 1 && !self.finale.is_empty() && self.settings().has_tcp_backoff;
+        let needs_backoff = self.nodes.len() > 1 && self.has_final_ops() && self.settings().has_tcp_backoff;
         let reconnected_ms = if needs_backoff { last_retransmission_ms(&self.schedule, self.length_ms) } else { 0 };
         reconnected_ms.max(self.faults_end_ms()).max(self.slow_syncs_end_ms()) + self.quiet_ms
     }
@@ -35,20 +34,17 @@ impl Plan {
     }
 
     /// Returns [`Plan::settled_ms`] as a duration.
-    #[doc(hidden)]
     pub fn settled_at(&self) -> Duration {
         Duration::from_millis(self.settled_ms())
     }
 
     /// Returns the time after the main phase within which a node must respond to the final reads. The run does not show
     /// whether a node would recover later.
-    #[doc(hidden)]
     pub fn recovery_window(&self) -> Duration {
         Duration::from_millis(self.settled_ms() + self.recovery_ms - self.length_ms)
     }
 
     /// Returns how long a run of length `simulated` waited for its nodes. A crash loop ends the wait before the window.
-    #[doc(hidden)]
     pub fn recovery_wait(&self, simulated: Duration) -> Duration {
         let waited = simulated.saturating_sub(self.main_phase().end);
         // A client gives up just before the window ends.

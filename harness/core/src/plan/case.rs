@@ -12,12 +12,13 @@ use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
 use netsplit_nemesis::{Cluster, Fault};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS_HOST;
+use netsplit_runtime::system::parameters::Parameter;
 use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::ping::{PING, PING_API};
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
 use crate::deployment::{ClientRun, NodeKind, PlannedDeployment};
-use crate::hooks::{Hooks, Threshold};
+use crate::hooks::Hooks;
 use crate::model::{self, Model};
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
@@ -85,60 +86,51 @@ impl Case {
     }
 
     /// Returns the parameters of the system, and what follows from them.
-    #[doc(hidden)]
     pub fn variant(&self) -> Variant {
         self.registry
             .variant(&self.plan.system, Some(self.nodes.len()))
             .unwrap_or_else(|_| Variant::without_parameters(self.system))
     }
 
-    /// Returns the thresholds that the plan's nemeses make small.
-    #[doc(hidden)]
-    pub fn small_thresholds(&self) -> Vec<&'static Threshold> {
-        let thresholds = self.registry.hooks(self.system).thresholds.iter();
-        thresholds.filter(|threshold| threshold.is_small_in(&self.nemesis)).collect()
+    /// Returns the system's thresholds that the plan makes small, each with its value.
+    pub(crate) fn small_thresholds(&self) -> impl Iterator<Item = (&'static Parameter, usize)> {
+        let declared = self.registry.hooks(self.system).thresholds.iter().map(|threshold| &threshold.parameter);
+        declared.filter_map(|parameter| Some((parameter, *self.thresholds.get(parameter.name)?)))
     }
 
     /// Like [`Plan::timeout_scale`], but a request timeout in the system's name determines the factor.
-    #[doc(hidden)]
     pub fn node_timeout_scale(&self) -> u32 {
         let timeout = self.variant().request_timeout();
         timeout.map_or_else(|| self.timeout_scale(), |timeout| scale_for_timeout(timeout, &self.latencies))
     }
 
     /// Returns the kind of the nodes.
-    #[doc(hidden)]
     pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
         self.deployment.node_kind()
     }
 
     /// Returns the nodes that receive client requests.
-    #[doc(hidden)]
     pub fn client_facing_nodes(&self) -> Vec<String> {
         self.deployment.client_facing_nodes(&self.nodes)
     }
 
     /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it, and the
     /// case's model.
-    #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
         self.deployment.system_flags(system, self.model)
     }
 
     /// Returns the hosts that can fail. A job is not a host.
-    #[doc(hidden)]
     pub fn fallible_hosts(&self) -> Vec<String> {
         self.cluster().hosts().into_iter().filter(|host| !self.deployment.is_job(host)).collect()
     }
 
     /// Creates a client for the workload. Each request uses the plan's timeout.
-    #[doc(hidden)]
     pub fn create_client(&self, net: Net) -> Box<dyn Client> {
         self.node_kind().create_client(self.workload, &self.client_run(), net)
     }
 
     /// Returns the parts of the plan that its clients need.
-    #[doc(hidden)]
     pub fn client_run(&self) -> ClientRun<'_> {
         ClientRun {
             nodes: &self.nodes,
@@ -150,13 +142,11 @@ impl Case {
     }
 
     /// Returns the checkers that test the history against the given guarantee.
-    #[doc(hidden)]
     pub fn checkers(&self, guarantee: ConsistencyGuarantee, error_kinds: &ErrorKinds) -> Vec<Box<dyn Checker>> {
         self.node_kind().checkers(self.workload, guarantee, error_kinds)
     }
 
     /// Returns whether the run is simulated and small enough to show step by step, as a shrunk run usually is.
-    #[doc(hidden)]
     pub fn fits_playground(&self) -> bool {
         let step_count = self.schedule.len() + self.scripted_op_count();
         let is_simulated = self.deployment.has_no_config() && self.redis == super::RedisKind::Embedded;
@@ -169,7 +159,6 @@ impl Case {
     }
 
     /// Returns a case with the same operations and faults that runs on the variant `name`.
-    #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
         let deployment = PlannedDeployment::Loaded(self.deployment.for_variant(name));
         self.with_plan(Plan { system: name.to_owned(), deployment, ..self.plan.clone() })
@@ -177,7 +166,6 @@ impl Case {
 
     /// Returns the same run, checked against `model`.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_model(&self, model: impl Into<Model>) -> Case {
         let mut case = self.clone();
         case.plan.model = Some(model.into());
@@ -197,7 +185,6 @@ impl Case {
 
     /// Returns the families of the faults and slow disks that the plan contains. After shrinking, these may be fewer
     /// than were requested.
-    #[doc(hidden)]
     pub fn families_in_plan(&self) -> Vec<&str> {
         let mut families: BTreeSet<&str> = self.schedule.iter().map(|step| step.fault.family()).collect();
         if !self.dead.is_empty() {
@@ -210,25 +197,21 @@ impl Case {
     }
 
     /// Returns the model that the history is checked against.
-    #[doc(hidden)]
     pub fn checked_model(&self) -> Model {
         self.model.unwrap_or_else(|| self.claimed_level().into())
     }
 
     /// Returns the consistency that the checked model demands of reads.
-    #[doc(hidden)]
     pub fn checked_level(&self) -> Level {
         self.checked_model().level().unwrap_or(Level::Eventual)
     }
 
     /// Returns whether the chosen model may demand more than the system claims.
-    #[doc(hidden)]
     pub fn has_stricter_model(&self) -> bool {
         self.checked_model().level().is_none_or(|level| !model::implies(self.claimed_level(), level))
     }
 
     /// Returns the model that the system claims for this run.
-    #[doc(hidden)]
     pub fn claimed_level(&self) -> Level {
         self.level_of(self.applicable_claim())
     }
@@ -258,7 +241,6 @@ impl Case {
     }
 
     /// Returns the fsync latency of the disk on `host`.
-    #[doc(hidden)]
     pub fn sync_latency(&self, host: &str) -> Duration {
         self.syncs_ms.get(host).map_or(self.normal_sync_latency(), |ms| Duration::from_millis(*ms))
     }
@@ -268,7 +250,6 @@ impl Case {
     }
 
     /// Describes the disks that are slower than normal, or returns `None` if there are none.
-    #[doc(hidden)]
     pub fn describe_slow_disks(&self) -> Option<String> {
         let disk_descriptions: Vec<String> =
             self.syncs_ms.iter().map(|(host, ms)| format!("{ms} ms on {host}")).collect();

@@ -45,7 +45,6 @@ impl Plan {
     }
 
     /// Moves the main phase, with its operations and faults, so that it starts at `start_ms`.
-    #[doc(hidden)]
     pub fn move_main_phase(&mut self, start_ms: u64) {
         let op_times = self.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms);
         let fault_times = self.schedule.iter_mut().map(|step| &mut step.at_ms);

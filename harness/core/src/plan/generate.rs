@@ -2,6 +2,7 @@
 //!
 //! Each part draws from its own labeled random stream, so a change to one part leaves the others as they are.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::data::DataType;
@@ -68,9 +69,9 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let phases = generator.outer_phases(&shape, &scripts);
 
     let mut latencies = config.latency.generate(seed, &cluster);
-    let nemesis = generator.nemesis_names();
+    let thresholds = generator.small_thresholds();
     let mut timing = generator.timing(&latencies, &phases);
-    timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
+    timing.settle_time += generator.catch_up_time(&thresholds, &scripts);
     if let Some(time) = config.model.and_then(|model| registry.node_kind().settle_time_for(model.level()?)) {
         timing.settle_time = timing.settle_time.max(time);
     }
@@ -82,10 +83,12 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let mut plan = Plan {
         format: super::FORMAT,
         seed,
+        config: Some(Config { system: variant.system.name.into(), nemesis: join_names(&requested), ..config.clone() }),
         system: variant.system.name.into(),
         model: config.model,
         workload: workload.name.into(),
-        nemesis,
+        nemesis: generator.fault_names(),
+        thresholds,
         redis: config.redis,
         deployment: registry.deployment().clone(),
         nodes,
@@ -99,6 +102,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         setup: phases.setup,
         scripts,
         finale: phases.final_ops,
+        quiet_phase: phases.quiet_phase,
         finale_nodes: phases.final_nodes,
         swarm: faults.swarm,
         schedule: faults.schedule,
@@ -109,10 +113,15 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     plan.finale_nodes.retain(|node| !plan.dead.contains(node));
     // A cluster that has lost nodes for good need not accept every request.
     if !plan.dead.is_empty() {
-        plan.finale.truncate(plan.final_reads().len());
+        plan.quiet_phase.clear();
     }
     plan.move_main_phase(to_millis(timing.startup_time));
     Ok(plan)
+}
+
+fn join_names(nemeses: &[&Nemesis]) -> String {
+    let names: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
+    if names.is_empty() { NONE.name.to_owned() } else { names.join(",") }
 }
 
 /// The inputs that the parts of a plan share.
@@ -126,21 +135,32 @@ struct Generator<'a> {
 }
 
 impl Generator<'_> {
-    /// Returns the names of the nemeses, with a random choice of small thresholds in place of `thresholds`.
-    fn nemesis_names(&self) -> String {
-        let (mut thresholds, given): (Vec<_>, Vec<_>) = (self.registry.hooks(self.variant.system).thresholds.iter())
-            .partition(|threshold| self.variant.parameters.get(&threshold.parameter).is_none());
+    /// Returns the names of the nemeses, without those that only select thresholds.
+    fn fault_names(&self) -> String {
+        let thresholds = &self.registry.hooks(self.variant.system).thresholds;
+        let mut nemeses = self.nemeses.to_vec();
+        nemeses.retain(|nemesis| nemesis.name != THRESHOLDS.name);
+        nemeses.retain(|nemesis| thresholds.iter().all(|threshold| threshold.nemesis.name != nemesis.name));
+        join_names(&nemeses)
+    }
 
-        // A value in the system's name takes precedence.
-        let mut names: Vec<&str> = self.nemeses.iter().map(|nemesis| nemesis.name).collect();
-        names.retain(|name| given.iter().all(|threshold| threshold.nemesis.name != *name));
+    /// Returns the thresholds that the nemeses name, and a random choice of the others for the nemesis `thresholds`.
+    fn small_thresholds(&self) -> BTreeMap<String, usize> {
+        let is_requested = |name: &str| self.nemeses.iter().any(|nemesis| nemesis.name == name);
+        let rng = &mut labeled_rng(self.seed, THRESHOLDS.name);
 
-        if let Some(position) = names.iter().position(|name| *name == THRESHOLDS.name) {
-            let rng = &mut labeled_rng(self.seed, THRESHOLDS.name);
-            thresholds.retain(|_| rng.random_ratio(SMALL_THRESHOLD_PERCENT, 100));
-            names.splice(position..=position, thresholds.iter().map(|threshold| threshold.nemesis.name));
+        let mut values = BTreeMap::new();
+        for threshold in &self.registry.hooks(self.variant.system).thresholds {
+            // A value in the system's name takes precedence.
+            if self.variant.parameters.get(&threshold.parameter).is_some() {
+                continue;
+            }
+            let is_drawn = is_requested(THRESHOLDS.name) && rng.random_ratio(SMALL_THRESHOLD_PERCENT, 100);
+            if is_drawn || is_requested(threshold.nemesis.name) {
+                values.insert(threshold.parameter.name.to_owned(), threshold.small);
+            }
         }
-        if names.is_empty() { NONE.name.to_owned() } else { names.join(",") }
+        values
     }
 
     /// Generates the operations of each client in the main phase.
@@ -187,10 +207,10 @@ impl Generator<'_> {
 
         let mut offers = self.variant.system.offers.to_vec();
         offers.extend(is_example(self.registry, self.variant.system.name).then_some(link_api::EXAMPLE_API));
-        let quiet_requests = quiet::requests(self.workload, &offers, &shape.nodes, scripts);
         OuterPhases {
             setup: (self.workload.setup)(scripts),
-            final_ops: [(self.workload.finale)(scripts), quiet_requests].concat(),
+            final_ops: (self.workload.finale)(scripts),
+            quiet_phase: quiet::requests(self.workload, &offers, &shape.nodes, scripts),
             final_nodes: shape.nodes.clone(),
         }
     }
@@ -219,9 +239,10 @@ impl Generator<'_> {
 
     /// Returns the extra time that replicas need to converge if they exchange their keys in small batches. The final
     /// reads of a linearizable system do not depend on that.
-    fn catch_up_time(&self, nemeses: &str, scripts: &[Script]) -> Duration {
+    fn catch_up_time(&self, small_thresholds: &BTreeMap<String, usize>, scripts: &[Script]) -> Duration {
         let is_changed = |threshold: &Threshold| {
-            threshold.is_small_in(nemeses) || self.variant.parameters.get(&threshold.parameter).is_some()
+            small_thresholds.contains_key(threshold.parameter.name)
+                || self.variant.parameters.get(&threshold.parameter).is_some()
         };
         let is_linearizable = self.variant.system.claims.iter().all(|claim| claim.level == Level::Linearizable);
         if is_linearizable || !self.registry.hooks(self.variant.system).thresholds.iter().any(is_changed) {

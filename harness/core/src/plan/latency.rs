@@ -10,11 +10,66 @@ use netsplit_runtime::node::rng::labeled_rng;
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
-use super::{Latency, Plan, to_millis};
+use super::{Plan, to_millis};
 use crate::deployment::{DEFAULT_TICK_MS, LOCAL_REQUEST_TIMEOUT};
 
 /// The maximum link latency. It exceeds the latency of a geostationary satellite link.
 const MAX_LATENCY_MS: u64 = 500;
+
+/// The latency between two hosts, which is the same in both directions.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Latency {
+    /// The host at one end of the link.
+    pub a: String,
+    /// The host at the other end of the link.
+    pub b: String,
+    /// The one-way latency.
+    pub ms: Delay,
+}
+
+/// A one-way latency in milliseconds, which is a multiple of the tick length.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged, expecting = "a latency must be a number or a list of numbers")]
+pub enum Delay {
+    /// Every message has this latency.
+    Fixed(u64),
+    /// Each message gets a random one of these latencies.
+    Jitter(Vec<u64>),
+}
+
+impl Delay {
+    /// Returns the latencies that a message can have.
+    pub fn choices(&self) -> &[u64] {
+        match self {
+            Delay::Fixed(ms) => std::slice::from_ref(ms),
+            Delay::Jitter(choices_ms) => choices_ms,
+        }
+    }
+
+    /// Returns the lowest latency.
+    pub fn min(&self) -> u64 {
+        self.choices().iter().copied().min().unwrap_or_default()
+    }
+
+    /// Returns the highest latency.
+    pub fn max(&self) -> u64 {
+        self.choices().iter().copied().max().unwrap_or_default()
+    }
+
+    /// Returns the latency that the link has before the first random choice.
+    pub fn initial(&self) -> u64 {
+        self.choices().last().copied().unwrap_or_default()
+    }
+}
+
+/// A single choice gives a fixed latency.
+impl FromIterator<u64> for Delay {
+    fn from_iter<I: IntoIterator<Item = u64>>(choices_ms: I) -> Delay {
+        let choices_ms = Vec::from_iter(choices_ms);
+        if let [ms] = choices_ms[..] { Delay::Fixed(ms) } else { Delay::Jitter(choices_ms) }
+    }
+}
 
 /// A range of one-way latencies. Each link gets a random latency from this range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,20 +89,18 @@ impl Default for LinkLatency {
 
 impl LinkLatency {
     /// Returns whether this is the default range.
-    #[doc(hidden)]
     pub fn is_default(&self) -> bool {
         *self == LinkLatency::default()
     }
 
     /// Generates a latency for every link between the cluster's hosts, including the client host.
-    #[doc(hidden)]
     pub fn generate(self, seed: u64, cluster: &Cluster) -> Vec<Latency> {
         let mut rng = labeled_rng(seed, "latencies");
         let (min_ticks, max_ticks) = (self.least_ms / DEFAULT_TICK_MS, self.most_ms / DEFAULT_TICK_MS);
         let mut sample_ms = || DEFAULT_TICK_MS * rng.random_range(min_ticks..=max_ticks);
         let hosts = cluster.hosts_with_clients();
         let host_pairs = hosts.iter().enumerate().flat_map(|(index, a)| hosts[index + 1..].iter().map(move |b| (a, b)));
-        host_pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: sample_ms() }).collect()
+        host_pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: Delay::Fixed(sample_ms()) }).collect()
     }
 }
 
@@ -58,13 +111,12 @@ pub(super) fn required_timeout_scale(links: &[Latency]) -> u32 {
 
 /// Returns the latency of the slowest link in multiples of `unit_ms`, rounded up to at least 1.
 fn slowest_link_in_units(links: &[Latency], unit_ms: u64) -> u32 {
-    let units = links.iter().map(|link| link.ms.div_ceil(unit_ms)).fold(1, u64::max);
+    let units = links.iter().map(|link| link.ms.max().div_ceil(unit_ms)).fold(1, u64::max);
     u32::try_from(units).unwrap_or(u32::MAX)
 }
 
 /// Returns the smallest factor with which the example systems work on these links. Their shortest timeout, of 250 ms,
 /// must outlast three round trips.
-#[doc(hidden)]
 pub fn min_timeout_scale(links: &[Latency]) -> u32 {
     slowest_link_in_units(links, 40)
 }
@@ -80,17 +132,17 @@ impl Plan {
     pub fn min_latency(&self, from: &str, to: &str) -> Duration {
         let connects_hosts = |a: &str, b: &str| (a, b) == (from, to) || (a, b) == (to, from);
         let links = self.latencies.iter().filter(|link| connects_hosts(&link.a, &link.b));
-        Duration::from_millis(links.map(|link| link.ms).min().unwrap_or(self.tick_ms))
+        Duration::from_millis(links.map(|link| link.ms.min()).min().unwrap_or(self.tick_ms))
     }
 
-    /// Returns the latencies of each link that has more than one.
-    #[doc(hidden)]
+    /// Returns the latencies of each link that has jitter.
     pub fn varying_links(&self) -> BTreeMap<(&str, &str), Vec<u64>> {
-        let mut links: BTreeMap<(&str, &str), Vec<u64>> = BTreeMap::new();
+        let mut links = BTreeMap::new();
         for Latency { a, b, ms } in &self.latencies {
-            links.entry((a, b)).or_default().push(*ms);
+            if let Delay::Jitter(choices_ms) = ms {
+                links.insert((a.as_str(), b.as_str()), choices_ms.clone());
+            }
         }
-        links.retain(|_, latencies_ms| latencies_ms.len() > 1);
         links
     }
 
@@ -164,7 +216,7 @@ mod tests {
         let latencies = latency.generate(3, &cluster);
         assert_eq!(latencies.len(), 3, "two nodes and the clients");
         assert!(
-            latencies.iter().all(|link| (50..=60).contains(&link.ms) && link.ms % DEFAULT_TICK_MS == 0),
+            latencies.iter().all(|link| (50..=60).contains(&link.ms.max()) && link.ms.max() % DEFAULT_TICK_MS == 0),
             "{latencies:?}"
         );
     }

@@ -84,11 +84,17 @@ pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
     }
     check_range("the number of nodes", len_u64(&plan.nodes), 1, MAX_NODES)?;
     check_range("the number of clients", len_u64(&plan.scripts), 1, MAX_CLIENTS)?;
-    check_range("the number of latencies", len_u64(&plan.latencies), 0, MAX_LATENCIES)?;
+    let latency_count = plan.latencies.iter().map(|link| len_u64(link.ms.choices()).max(1)).sum();
+    check_range("the number of latencies", latency_count, 0, MAX_LATENCIES)?;
     check_times(plan)?;
     check_operations(plan)?;
     check_range("the number of faults", len_u64(&plan.schedule), 0, MAX_FAULTS)?;
-    check_range("the length of the nemesis's name in bytes", plan.nemesis.len() as u64, 0, MAX_NEMESES_BYTES)?;
+    check_range(
+        "the length of the nemesis's name in bytes",
+        plan.nemeses_and_thresholds().len() as u64,
+        0,
+        MAX_NEMESES_BYTES,
+    )?;
     let activation_count =
         plan.schedule.iter().map(|step| step.active_interval_count(plan.length_ms)).fold(0, u64::saturating_add);
     check_range("the number of fault activations", activation_count, 0, MAX_FAULT_ACTIVATIONS)?;
@@ -115,7 +121,7 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
 
 fn check_operations(plan: &Plan) -> Result<(), BadConfig> {
     let script_op_count = plan.scripted_op_count() as u64;
-    let final_ops_per_node = plan.finale.iter().map(|op| len_u64(&op.args).max(1)).sum::<u64>();
+    let final_ops_per_node = plan.final_ops().map(|op| len_u64(&op.args).max(1)).sum::<u64>();
     let final_op_count = final_ops_per_node.saturating_mul(len_u64(&plan.finale_nodes));
     let total_op_count = script_op_count.saturating_add(final_op_count).saturating_add(len_u64(&plan.setup));
     check_range("the number of operations", total_op_count, 0, MAX_OPERATIONS)?;

@@ -19,7 +19,7 @@ impl Logins {
         // If shrinking has removed the setup of a client, that client uses the first remaining login.
         let Some(&first_client) = clients.first() else { return Logins::default() };
         let scripted_ops = plan.scripts.iter().flatten().map(|planned_op| &planned_op.op);
-        let ops = scripted_ops.chain(&plan.setup).chain(&plan.finale).filter(|op| op.f != SETUP);
+        let ops = scripted_ops.chain(&plan.setup).chain(plan.final_ops()).filter(|op| op.f != SETUP);
         let login_of = |client: u32| if clients.contains(&client) { client } else { first_client };
         Logins(ops.filter_map(PlannedAction::from_op).map(|op| (op.number, login_of(op.client))).collect())
     }

@@ -34,9 +34,9 @@ impl Plan {
     /// Every attempt may time out.
     fn max_final_reads_ms(&self, waits: &Waits) -> u64 {
         let client_count = self.scripts.len().max(1);
-        let reads_per_client = (self.final_reads().len() * self.finale_nodes.len() / client_count) as u64;
+        let reads_per_client = (self.finale.len() * self.finale_nodes.len() / client_count) as u64;
         // The read of a set looks up each of its arguments.
-        let lookups: usize = self.final_reads().iter().map(|op| op.args.len() / MAX_CONCURRENT_LOOKUPS).sum();
+        let lookups: usize = self.finale.iter().map(|op| op.args.len() / MAX_CONCURRENT_LOOKUPS).sum();
         let lookups_per_client = (lookups * self.finale_nodes.len().div_ceil(client_count)) as u64;
 
         let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client + lookups_per_client).saturating_mul(self.deadline_ms);
@@ -48,14 +48,13 @@ impl Plan {
 
     /// Returns an upper bound on the length of the quiet phase.
     fn max_quiet_phase_ms(&self) -> u64 {
-        let requests = self.quiet_requests();
+        let requests = &self.quiet_phase;
         let waits_ms = (quiet::rounds(requests).len() as u64).saturating_mul(self.quiet_ms);
         waits_ms.saturating_add((requests.len() as u64).saturating_mul(self.deadline_ms))
     }
 
     /// Returns the largest clock step of the plan in whole seconds. Every step sets a clock back, either when the fault
     /// starts or when it ends.
-    #[doc(hidden)]
     pub fn largest_clock_step(&self) -> Duration {
         let steps_ms = self.schedule.iter().filter_map(|step| match step.fault {
             Fault::Skew { clock: Skew::Jump(step_ms), .. } => Some(step_ms.unsigned_abs()),

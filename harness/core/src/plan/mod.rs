@@ -3,11 +3,13 @@
 
 mod backoff;
 pub mod case;
+mod config;
 pub mod default_mix;
 mod deploy;
 mod events;
 pub mod faults;
 mod generate;
+mod hosts;
 pub mod latency;
 pub mod limits;
 pub mod logins;
@@ -16,21 +18,20 @@ pub mod schedule;
 pub mod seeds;
 pub mod shutdown;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_checker::specification::is_quiet;
 use netsplit_nemesis::swarm::SwarmMember;
-use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
-use netsplit_nemesis::{Cluster, Schedule};
-use netsplit_workloads::{Op, Script, quiet};
+use netsplit_nemesis::{NONE, Schedule};
+use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
 use crate::deployment::{NodeSettings, PlannedDeployment};
 use crate::model::Model;
-use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
-pub use latency::LinkLatency;
+use crate::registry::{UnknownNameError, UnsupportedWorkloadError};
+pub use config::{Config, RedisKind};
+pub use latency::{Delay, Latency, LinkLatency};
 
 /// The version of a plan's layout. [`crate::capsule::migration`] converts the stored plans of earlier formats.
 pub const FORMAT: u32 = 13;
@@ -49,128 +50,6 @@ pub fn to_millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// The Redis implementation that a run uses.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
-#[serde(rename_all = "lowercase")]
-pub enum RedisKind {
-    /// A simulated Redis.
-    #[default]
-    Embedded,
-    /// A real `redis-server` process, started for each run.
-    Server,
-}
-
-/// The user's settings for a run. The seed determines everything else.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Config {
-    /// The name of the system, with any parameters, as in `quorum:r=1`.
-    pub system: String,
-    /// The model to check in place of the system's own guarantee.
-    pub model: Option<Model>,
-    /// The name of the workload.
-    pub workload: String,
-    /// The names of the nemeses, joined by `+` or `,`.
-    pub nemesis: String,
-    /// The number of nodes.
-    pub nodes: usize,
-    /// The number of clients.
-    pub clients: usize,
-    /// The length of the main phase.
-    pub time_limit: Duration,
-    /// The total number of operations per second, across all clients.
-    pub rate: u32,
-    /// The Redis implementation to use.
-    pub redis: RedisKind,
-    /// Whether a swarm may include faults that the system does not claim to tolerate.
-    pub beyond: bool,
-    /// Whether only a majority of the nodes is healed at the end of the run. The remaining nodes stay down.
-    pub core: bool,
-    /// The base latency of network links, without any fault.
-    pub latency: LinkLatency,
-}
-
-impl Default for Config {
-    fn default() -> Config {
-        Config {
-            system: "redis".into(),
-            model: None,
-            workload: "register".into(),
-            nemesis: "partition,crash".into(),
-            nodes: NodeSettings::RUST_NODES.default_nodes,
-            clients: 10,
-            time_limit: Duration::from_secs(30),
-            rate: 70,
-            redis: RedisKind::Embedded,
-            beyond: false,
-            core: false,
-            latency: LinkLatency::default(),
-        }
-    }
-}
-
-impl Config {
-    /// Returns the default config for the first system in `registry` and the first workload that it supports. Returns
-    /// `None` if there is no such system or workload.
-    pub fn for_first_system(registry: &Registry) -> Option<Config> {
-        let system = registry.systems().first()?;
-        let workload = registry.first_supported_workload(system)?;
-        let nodes = Config::default_nodes(registry);
-        Some(Config { system: system.name.into(), workload: workload.name.into(), nodes, ..Config::default() })
-    }
-
-    /// Sets the number of clients and the rate to their default values for `seed`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_default_load(self, seed: u64, registry: &Registry) -> Config {
-        let defaults = Config::default();
-        let defaults = (defaults.clients, defaults.rate);
-        let (clients, rate) =
-            registry.node_kind().server().map_or(defaults, |server| server.clients_and_rate(seed, defaults));
-        Config { clients, rate, ..self }
-    }
-
-    /// Returns the default number of nodes.
-    #[doc(hidden)]
-    pub fn default_nodes(registry: &Registry) -> usize {
-        registry.node_kind().settings().default_nodes
-    }
-
-    /// Returns the command-line flags for all settings that differ from the defaults, excluding the system, workload
-    /// and nemesis names. Each flag has a leading space.
-    #[doc(hidden)]
-    pub fn non_default_flags(&self, registry: &Registry) -> String {
-        let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
-        let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
-        let load_varies = registry.node_kind().server().is_some();
-        let duration_varies = registry.deployment().varies_duration();
-        [
-            (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
-            (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
-            (duration_varies || self.time_limit != defaults.time_limit, format!(" --duration {duration_text}")),
-            (load_varies || self.rate != defaults.rate, format!(" --rate {}", self.rate)),
-            (self.redis == RedisKind::Server, " --redis server".to_owned()),
-            (!self.latency.is_default(), format!(" --latency {}", self.latency)),
-            (self.core, " --core".to_owned()),
-            (self.beyond, " --unclaimed-faults".to_owned()),
-        ]
-        .into_iter()
-        .filter_map(|(is_needed, flag)| is_needed.then_some(flag))
-        .collect()
-    }
-}
-
-/// The latency between two hosts, which is the same in both directions.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Latency {
-    /// The host at one end of the link.
-    pub a: String,
-    /// The host at the other end of the link.
-    pub b: String,
-    /// The one-way latency in milliseconds. It is a multiple of the tick length.
-    pub ms: u64,
-}
-
 /// The complete input of a run. All times are in milliseconds of simulated time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -179,6 +58,10 @@ pub struct Plan {
     pub format: u32,
     /// The seed that the plan was generated from. All RNGs inside the run are labeled streams derived from this seed.
     pub seed: u64,
+    /// The settings from which the plan was generated, if they are known. They stay when the plan is shrunk or edited, and
+    /// do not affect the run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config: Option<Config>,
     /// The name of the system under test, with any parameters.
     pub system: String,
     /// The model to check in place of the system's own guarantee.
@@ -188,6 +71,9 @@ pub struct Plan {
     pub workload: String,
     /// The names of the nemeses that generated the faults.
     pub nemesis: String,
+    /// The value of each threshold that the seed has made small.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub thresholds: BTreeMap<String, usize>,
     /// The Redis implementation to use.
     pub redis: RedisKind,
     /// What runs on the nodes.
@@ -197,7 +83,7 @@ pub struct Plan {
     pub nodes: Vec<String>,
     /// The length of one simulation step.
     pub tick_ms: u64,
-    /// The latency of every link. If a link has several entries, each message gets a random one of them.
+    /// The latency of every link.
     pub latencies: Vec<Latency>,
     /// The fsync latency of the disks that are not slow, if it is not [`DEFAULT_SYNC_LATENCY`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -229,8 +115,11 @@ pub struct Plan {
     pub start_ms: u64,
     /// The operations of each client.
     pub scripts: Vec<Script>,
-    /// The final reads, followed by any requests of the quiet phase, whose names start with `quiet-`.
+    /// The final reads, which every node of `finale_nodes` receives.
     pub finale: Vec<Op>,
+    /// The requests of the [quiet phase](netsplit_workloads::quiet), which follows the final reads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub quiet_phase: Vec<Op>,
     /// The nodes that receive the final reads. This is every live node that serves clients, unless the plan was shrunk.
     pub finale_nodes: Vec<String>,
 }
@@ -261,123 +150,73 @@ pub enum BadConfig {
     Inconsistent(String),
 }
 
-/// The limit on the fsync latency of a disk.
-const MAX_SYNC_MS: u64 = 60_000;
-
 /// The delay before a client retries a final read.
 pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 
 impl Plan {
     /// Returns the period in which the clients run their scripts.
-    #[doc(hidden)]
     pub fn main_phase(&self) -> Range<Duration> {
         Duration::from_millis(self.start_ms)..Duration::from_millis(self.length_ms)
     }
 
     /// Returns how long a client waits for a response.
-    #[doc(hidden)]
     pub fn request_timeout(&self) -> Duration {
         Duration::from_millis(self.deadline_ms)
     }
 
     /// Returns the length of a simulation step.
-    #[doc(hidden)]
     pub fn tick(&self) -> Duration {
         Duration::from_millis(self.tick_ms)
     }
 
     /// Returns the operations of the scripts and of the final phase.
-    #[doc(hidden)]
     pub fn ops(&self) -> impl Iterator<Item = &Op> {
-        self.scripted_ops().chain(&self.finale)
+        self.scripted_ops().chain(self.final_ops())
     }
 
-    /// Returns the operations that every final node receives.
-    #[doc(hidden)]
-    pub fn final_reads(&self) -> &[Op] {
-        let has_quiet_phase = quiet::covers_whole_api(&self.workload);
-        &self.finale[..self.finale.partition_point(|op| !(has_quiet_phase && is_quiet(&op.f)))]
+    /// Returns the final reads, followed by the requests of the quiet phase.
+    pub fn final_ops(&self) -> impl Iterator<Item = &Op> {
+        self.finale.iter().chain(&self.quiet_phase)
     }
 
-    /// Returns the requests of the [quiet phase](netsplit_workloads::quiet).
-    #[doc(hidden)]
-    pub fn quiet_requests(&self) -> &[Op] {
-        &self.finale[self.final_reads().len()..]
+    /// Returns whether any request follows the main phase.
+    pub fn has_final_ops(&self) -> bool {
+        self.final_ops().next().is_some()
+    }
+
+    /// Keeps only the final reads and the requests of the quiet phase that satisfy `condition`.
+    pub fn retain_final_ops(&mut self, condition: impl Fn(&Op) -> bool) {
+        self.finale.retain(&condition);
+        self.quiet_phase.retain(&condition);
+    }
+
+    /// Removes the final reads and the quiet phase.
+    pub fn clear_final_ops(&mut self) {
+        self.retain_final_ops(|_| false);
+    }
+
+    /// Returns the nemeses and the small thresholds, separated by commas, as `--nemesis` would select them.
+    pub fn nemeses_and_thresholds(&self) -> String {
+        let nemeses = Some(self.nemesis.clone()).filter(|names| names != NONE.name || self.thresholds.is_empty());
+        let thresholds = self.thresholds.iter().map(|(name, value)| format!("{name}={value}"));
+        nemeses.into_iter().chain(thresholds).collect::<Vec<_>>().join(",")
     }
 
     /// Returns every client operation in the plan, paired with the node that it is sent to.
-    #[doc(hidden)]
     pub fn requests(&self) -> impl Iterator<Item = (&str, &Op)> {
         let scripted_requests =
             self.scripts.iter().flatten().map(|planned_op| (planned_op.node.as_str(), &planned_op.op));
         let on_final_read_nodes = |op| self.finale_nodes.iter().map(move |node| (node.as_str(), op));
-        scripted_requests.chain(self.finale.iter().flat_map(on_final_read_nodes))
+        scripted_requests.chain(self.final_ops().flat_map(on_final_read_nodes))
     }
 
     /// Returns whether the clients perform the actions of a config.
-    #[doc(hidden)]
     pub fn runs_actions(&self) -> bool {
         self.deployment.runs_actions(&self.workload)
     }
 
     /// Returns the properties of the plan's nodes.
-    #[doc(hidden)]
     pub fn settings(&self) -> NodeSettings {
         self.deployment.node_kind().settings()
-    }
-
-    /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
-    pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), String> {
-        let hosts = cluster.hosts();
-        for (index, node) in self.nodes.iter().enumerate() {
-            if !self.deployment.is_valid_node_name(node)
-                || [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER].contains(&node.as_str())
-                || hosts[index + 1..].contains(node)
-            {
-                return Err(format!("`{}` is not a valid node name", node.escape_debug()));
-            }
-        }
-        let is_known = |host: &String| host == CLIENTS || hosts.contains(host);
-        if let Some(node) = self.dead.iter().find(|node| !self.nodes.contains(node) || self.finale_nodes.contains(node))
-        {
-            return Err(format!(
-                "`{}` cannot be listed as dead: it is not a node, or it gets final reads",
-                node.escape_debug()
-            ));
-        }
-        let mut seen_step_ids = BTreeSet::new();
-        for step in &self.schedule {
-            if let Some(error) = step.fault.validation_error(cluster) {
-                return Err(format!("fault {} {error}", step.id));
-            }
-            if !seen_step_ids.insert(step.id) {
-                return Err(format!("two faults have the id {}", step.id));
-            }
-        }
-        for link in &self.latencies {
-            if !is_known(&link.a) || !is_known(&link.b) || link.ms > 60_000 {
-                return Err(format!(
-                    "the latency of the link {}–{} is invalid: both hosts must exist, and the limit is 60 s",
-                    link.a.escape_debug(),
-                    link.b.escape_debug()
-                ));
-            }
-        }
-        if let Some(ms) = self.normal_sync_ms.filter(|ms| *ms > MAX_SYNC_MS) {
-            return Err(format!("the fsync latency of {ms} ms is invalid: the limit is 60 s"));
-        }
-        if let Some((host, ms)) = self.syncs_ms.iter().find(|(host, ms)| !hosts.contains(host) || **ms > MAX_SYNC_MS) {
-            return Err(format!(
-                "the fsync latency of {ms} ms on `{}` is invalid: the host must exist, and the limit is 60 s",
-                host.escape_debug()
-            ));
-        }
-        if BTreeSet::from_iter(&self.finale_nodes).len() < self.finale_nodes.len() {
-            return Err("a node is listed twice for the final reads".into());
-        }
-        match self.destinations().find(|node| !self.nodes.contains(node)) {
-            Some(node) => Err(format!("an operation is sent to `{}`, which is not a node", node.escape_debug())),
-            None => Ok(()),
-        }
     }
 }

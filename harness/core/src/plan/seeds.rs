@@ -12,7 +12,6 @@ const REPLACEMENT_STRIDE: u64 = 1_000_000_000_039;
 
 /// Returns the seeds that may replace a run whose faults hit nothing or let too few requests through. There are none
 /// unless the seed chose the faults at random.
-#[doc(hidden)]
 pub fn replacements(seed: u64, nemesis: &str, planner: &dyn Planner) -> impl Iterator<Item = u64> + use<> {
     let is_random = nemesis != netsplit_nemesis::NONE.name && !planner.enumerates_scenarios(nemesis);
     (1..if is_random { 1000 } else { 1 }).map(move |step| seed.wrapping_add(step * REPLACEMENT_STRIDE))
@@ -20,7 +19,6 @@ pub fn replacements(seed: u64, nemesis: &str, planner: &dyn Planner) -> impl Ite
 
 /// Returns `original` unless it is wasted. Otherwise, returns the first of the next few `replacements` that is not wasted. If
 /// they all are, the system probably does not work, and `original` shows that.
-#[doc(hidden)]
 pub fn replace_if_wasted<T, E>(
     original: T,
     replacements: impl Iterator<Item = Result<T, E>>,
@@ -49,7 +47,6 @@ pub fn parse(text: &str) -> Result<Range<u64>, String> {
 }
 
 /// Formats a seed as `--seed 7`, and a range as `--seeds 0..50`.
-#[doc(hidden)]
 pub fn flag(seeds: &str) -> String {
     if seeds.contains("..") { format!("--seeds {seeds}") } else { format!("--seed {seeds}") }
 }

@@ -9,7 +9,6 @@ pub const DEFAULT_GRACE_MS: u64 = 10_000;
 
 impl Plan {
     /// Returns the time by which every fault has ended. Only a grace period can outlast the main phase.
-    #[doc(hidden)]
     pub fn faults_end_ms(&self) -> u64 {
         let steps = self.schedule.iter().filter(|step| step.at_ms < self.length_ms);
         steps.filter_map(|step| self.grace_end_ms(step)).fold(self.length_ms, u64::max)

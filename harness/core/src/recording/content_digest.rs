@@ -65,7 +65,7 @@ impl ContentDigest {
         let messages = contents.payload_hashes(&record.messages).map(|(message, _, hash)| {
             (Stream::Messages, &*record.hosts[usize::from(message.from)], message.time(), hash)
         });
-        let lines = contents.annotations.program_output.iter().zip(line_hashes(recording));
+        let lines = recording.annotations.program_output.iter().zip(line_hashes(recording));
         let lines = lines.map(|(line, hash)| (Stream::Output, line.host.as_str(), line.time, hash));
         for (stream, host, time, hash) in messages.chain(lines) {
             let hash = hash_bytes(hash_bytes(hash, host.as_bytes()), &time.as_nanos().to_le_bytes());
@@ -107,7 +107,7 @@ impl ContentDigest {
 
 /// Returns the hash of each line that the programs printed.
 pub fn line_hashes(recording: &Recording) -> Vec<u64> {
-    let annotations = &recording.contents.annotations;
+    let annotations = &recording.annotations;
     match &annotations.unmasked_hashes {
         Some(hashes) => hashes.lines.clone(),
         None => annotations.program_output.iter().map(|line| hash_bytes(0, line.text.as_bytes())).collect(),
@@ -139,7 +139,7 @@ impl fmt::Display for ContentDifference {
 /// Renders the contents of a recording in chronological order, with one line per message or line of output.
 pub fn render_contents(recording: &Recording) -> String {
     let Recording { record, contents, .. } = recording;
-    let mut lines = contents.annotations.program_output.iter().peekable();
+    let mut lines = recording.annotations.program_output.iter().peekable();
     let mut text = String::new();
     let mut push_line = |time, line: fmt::Arguments<'_>| {
         writeln!(text, "{:>10}  {line}", format_timestamp(time)).expect("writing to memory does not fail");
@@ -165,7 +165,7 @@ mod tests {
 
     fn recording(lines: &[(u64, &str, &str)]) -> Recording {
         let mut recording = Recording { simulated: Duration::from_secs(5), ..Recording::default() };
-        recording.contents.annotations.program_output.extend(lines.iter().map(|&(time_ms, host, text)| OutputLine {
+        recording.annotations.program_output.extend(lines.iter().map(|&(time_ms, host, text)| OutputLine {
             time: Duration::from_millis(time_ms),
             host: host.into(),
             text: text.into(),

@@ -10,7 +10,7 @@ use super::Recording;
 /// Returns the SHA-256 hash, in hexadecimal, of the history, the message log, the nodes that failed to recover and any
 /// panic message.
 pub fn compute(recording: &Recording) -> String {
-    if let Some(hashes) = &recording.contents.annotations.unmasked_hashes {
+    if let Some(hashes) = &recording.annotations.unmasked_hashes {
         return hashes.digest.clone();
     }
     let mut writer = IoWrapper(Sha256::new());

@@ -2,11 +2,11 @@
 //! from it.
 
 pub mod action_record;
-#[doc(hidden)]
 pub mod content_digest;
 pub mod digest;
 pub mod error_kinds;
 pub mod log;
+pub mod log_capture;
 pub mod transcript;
 
 use std::collections::BTreeMap;
@@ -19,12 +19,14 @@ use netsplit_nemesis::inject::{FaultImpact, OVERRUN_LABEL};
 use netsplit_nemesis::{Step, Target};
 use netsplit_runtime::annotations::checks::CheckLog;
 use netsplit_runtime::annotations::crashes::ProgramCrash;
-use netsplit_runtime::annotations::{ErrorDetails, Role};
+use netsplit_runtime::annotations::{Annotations, ErrorDetails, Role};
 use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::MessageLog;
 use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::NodeState;
 use serde::{Deserialize, Serialize};
+
+use self::log::Log;
 
 /// Formats a point in time as seconds with three decimals, such as `1.250 s`.
 pub fn format_timestamp(time: Duration) -> String {
@@ -63,8 +65,10 @@ pub struct Recording {
     pub record: MessageLog,
     /// The contents of the logged messages.
     pub contents: MessageContents,
+    /// What the nodes, the clients and the simulation have noted about the events.
+    pub annotations: Annotations,
     /// The log output of the nodes.
-    pub log: String,
+    pub log: Log,
     /// The nodes that failed to recover.
     pub stuck: Vec<StuckNode>,
     /// The impact of each schedule step as measured by the simulation, keyed by step ID.
@@ -94,32 +98,27 @@ pub struct Recording {
 
 impl Recording {
     /// Returns the crashes of real programs in chronological order, including the crashes of child processes.
-    #[doc(hidden)]
     pub fn crashes(&self) -> &[ProgramCrash] {
-        &self.contents.annotations.crashes
+        &self.annotations.crashes
     }
 
     /// Returns the results of the config's rules and of assertions.
-    #[doc(hidden)]
     pub fn checks(&self) -> &CheckLog {
-        &self.contents.annotations.checks
+        &self.annotations.checks
     }
 
     /// Returns the kind and the reason of the error in a history event, if the client classified the error.
-    #[doc(hidden)]
     pub fn error_details(&self, event: Event<'_>) -> Option<&ErrorDetails> {
-        self.contents.annotations.errors.get(event.error?)
+        self.annotations.errors.get(event.error?)
     }
 
     /// Returns the typed form of a role in [`Recording::states`]. Only built-in systems provide it.
-    #[doc(hidden)]
     pub fn typed_role(&self, role_name: &str) -> Option<&Role> {
-        self.contents.annotations.roles.get(role_name)
+        self.annotations.roles.get(role_name)
     }
 
     /// Returns `step` with its actual times. A target that refers to a message's sender or receiver is replaced
     /// with the actual host, because removing another fault could change which host that is.
-    #[doc(hidden)]
     pub fn resolve_step(&self, step: &Step) -> Step {
         let Some(impact) = self.impacts.get(&step.id) else { return step.clone() };
         let Some(at_ms) = impact.begun_ms else { return step.clone() };

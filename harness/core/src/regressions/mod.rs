@@ -32,9 +32,7 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use bug::read_from_run_dir;
-#[doc(hidden)]
-pub use bug::recorded_signature;
-pub use bug::{BugTrigger, RuleStatus};
+pub use bug::{BugTrigger, RuleStatus, recorded_signature};
 pub use load::{LoadError, load};
 pub use replay::{ReplayResult, VariationSearch, replay_with_variations, search_variations};
 pub use variations::plan_variation;
@@ -213,9 +211,9 @@ pub fn file_name(file: &Path) -> String {
 ///
 /// The test guards against the bug that `trial` reproduces. If the bug has already been fixed, it is taken from
 /// `capsule` or from the run's files next to `source_path`.
-pub fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> io::Result<Capsule> {
+pub fn save(file: &Path, source_path: &Path, capsule: &Capsule, trial: &Trial) -> io::Result<Capsule> {
     let mut recorded_trigger =
-        capsule.bug.clone().and_then(Bug::into_trigger).or_else(|| read_from_run_dir(source_path, &capsule));
+        capsule.bug.clone().and_then(Bug::into_trigger).or_else(|| read_from_run_dir(source_path, capsule));
     if let Some(trigger) = &mut recorded_trigger
         && !trial.case.destinations().eq(capsule.plan.destinations())
     {
@@ -225,17 +223,12 @@ pub fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) ->
     let expected_signature = recorded_trigger.as_ref().map(|trigger| &trigger.signature);
     let trigger = BugTrigger::from_trial(trial, expected_signature).or(recorded_trigger);
     std::fs::create_dir_all(parent_dir(file))?;
-    write_test(file, trial, trigger, capsule.redis_version)
+    write_test(file, trial, trigger)
 }
 
-fn write_test(
-    file: &Path,
-    trial: &Trial,
-    trigger: Option<BugTrigger>,
-    redis_version: Option<String>,
-) -> io::Result<Capsule> {
+fn write_test(file: &Path, trial: &Trial, trigger: Option<BugTrigger>) -> io::Result<Capsule> {
     let bug = Some(Bug::from_trial(trial, trigger, commits::current_commit(parent_dir(file))));
-    let capsule = Capsule { bug, ..Capsule::new(&trial.case, &trial.results, redis_version) };
+    let capsule = Capsule { bug, ..Capsule::new(&trial.case, &trial.results) };
     crate::capsule::write_capsule(file, &capsule)?;
     Ok(capsule)
 }
@@ -250,5 +243,5 @@ pub fn rerecord(file: &Path, registry: &Registry, jobs: usize) -> io::Result<Opt
         return Ok(None);
     }
     let trigger = capsule.bug.and_then(Bug::into_trigger);
-    write_test(file, &result.own, trigger, capsule.redis_version).map(Some)
+    write_test(file, &result.own, trigger).map(Some)
 }

@@ -17,8 +17,8 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;
 
-use crate::plan::Plan;
 use crate::plan::case::Case;
+use crate::plan::{Delay, Plan};
 
 /// The maximum number of variations, used when runs are cheap.
 const MAX_VARIATIONS: u64 = 60;
@@ -94,14 +94,14 @@ pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
     extend_gaps(&mut plan, &mut rng);
     if rng.random_bool(0.5) {
         let (tick_ms, tolerates_slow_links) = (plan.tick_ms, tolerates_late_messages(case));
-        for link in plan.latencies.iter_mut().filter(|link| link.ms > 0 || !case.deployment.has_local_network()) {
+        for link in plan.latencies.iter_mut().filter(|link| link.ms.max() > 0 || !case.deployment.has_local_network()) {
             let is_slow = tolerates_slow_links && rng.random_bool(0.2);
-            link.ms = tick_ms
-                * if is_slow {
-                    *SLOW_LINK_TICKS.choose(&mut rng).expect("the list is not empty")
-                } else {
-                    rng.random_range(1..=3)
-                };
+            let ticks = if is_slow {
+                *SLOW_LINK_TICKS.choose(&mut rng).expect("the list is not empty")
+            } else {
+                rng.random_range(1..=3)
+            };
+            link.ms = Delay::Fixed(tick_ms * ticks);
         }
     }
     if rng.random_bool(0.5) {

@@ -10,7 +10,7 @@ use super::facts::context::ReportContext;
 use super::rendering::document::Section;
 use super::sentences::step::Step;
 use crate::plan::case::Case;
-use crate::recording::log::{self, LogLine};
+use crate::recording::log::{Log, LogLine};
 
 /// The flags of `netsplit replay` that save the log and the nodes' files at the violation.
 pub const SAVE_FLAGS: &str = "--until violation --out netsplit-debug";
@@ -62,8 +62,8 @@ pub trait Narrator {
     }
 
     /// Returns the lines of `log` whose time `is_included`.
-    fn log_entries<'l>(&self, _case: &Case, log: &'l str, is_included: &dyn Fn(Duration) -> bool) -> Vec<LogEntry<'l>> {
-        let lines = log::parse_lines(log).filter(|line| is_included(line.time));
+    fn log_entries<'l>(&self, _case: &Case, log: &'l Log, is_included: &dyn Fn(Duration) -> bool) -> Vec<LogEntry<'l>> {
+        let lines = log.host_lines().filter(|line| is_included(line.time));
         lines.map(|line| LogEntry { text: line.text.into(), line, relevance: Relevance::Other }).collect()
     }
 

@@ -10,7 +10,7 @@ use crate::pipeline::Trial;
 
 /// Returns whether `trial`, which fails with `signature`, has the final reads that the anomaly depends on.
 pub(super) fn is_conclusive(trial: &Trial, signature: &Signature) -> bool {
-    let Trial { case, recording, results } = trial;
+    let Trial { case, recording, results, .. } = trial;
     let run = Run::new(case, recording);
     if run.contract.counts_anomalies && run.facts.losses().is_unconfirmed {
         return false;

@@ -67,7 +67,7 @@ impl Focus {
             plan = truncate_plan(&plan, plan.length_ms.min(end_ms + MARGIN_MS), search.workload());
             plan = without_final_reads(search, plan);
         } else if !operations.is_empty() {
-            plan.finale.retain(has_key);
+            plan.retain_final_ops(has_key);
         }
 
         let planned = |(client, index): &OpPosition| &plan.scripts[*client][*index];

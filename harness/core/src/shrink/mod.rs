@@ -61,11 +61,30 @@ pub struct Options<'a> {
     pub jobs: usize,
     /// The maximum wall-clock time for the search.
     pub budget: Duration,
+    /// The most [work] that the runs of the search may cost. The final experiments may exceed it by half. Without
+    /// a time budget, the result does not depend on the machine.
+    pub max_work: u64,
+    /// A condition that a smaller run must satisfy besides having the same signature.
+    pub condition: &'a (dyn Fn(&Trial) -> bool + Sync),
     /// A callback that is polled during the search. If it returns `true`, the search stops with the best result so far.
     pub stop: &'a (dyn Fn() -> bool + Sync),
     /// A callback that receives the current plan size and the number of runs so far after each successful step. For
     /// real programs, it is also called after each run.
     pub progress: &'a (dyn Fn(&Size, usize) + Sync),
+}
+
+/// The default is a serial search without limits.
+impl Default for Options<'_> {
+    fn default() -> Self {
+        Options {
+            jobs: 1,
+            budget: Duration::MAX,
+            max_work: u64::MAX,
+            condition: &|_| true,
+            stop: &|| false,
+            progress: &|_, _| (),
+        }
+    }
 }
 
 /// Returns the time budget and the work limit for shrinking a run of `case`.
@@ -111,9 +130,9 @@ impl Size {
     pub fn from_plan(plan: &Plan) -> Size {
         Size {
             faults: plan.schedule.len(),
-            operations: plan.scripted_op_count() + plan.quiet_requests().len(),
+            operations: plan.scripted_op_count() + plan.quiet_phase.len(),
             setup: plan.setup.len(),
-            final_reads: plan.final_reads().len() * plan.finale_nodes.len(),
+            final_reads: plan.finale.len() * plan.finale_nodes.len(),
             clients: plan.scripts.len(),
             keys: netsplit_workloads::op::keys(&plan.scripts).len(),
             nodes: plan.nodes.len(),
@@ -123,7 +142,6 @@ impl Size {
 
     /// Describes the change in size since `before`, such as `from 32 faults and 900 operations to 1
     /// fault and 2 operations`. Counts that did not change are omitted. Returns `None` if no count changed.
-    #[doc(hidden)]
     pub fn describe_change_from(&self, before: &Size) -> Option<String> {
         let counts = [(before.faults, self.faults, "fault"), (before.operations, self.operations, "operation")];
         let changed_counts = counts.into_iter().filter(|(before, after, _)| before != after);
@@ -146,7 +164,6 @@ impl Size {
     }
 
     /// Returns the size as a JSON object for machine-readable output.
-    #[doc(hidden)]
     pub fn to_json(&self) -> serde_json::Value {
         serde_json::json!({
             "faults": self.faults, "operations": self.operations, "setup": self.setup, "final_reads": self.final_reads,
@@ -189,32 +206,7 @@ pub enum ShrinkError {
 /// Shrinks the plan of `trial`, which must fail with `signature`. The result is run two more times to confirm that its
 /// digest is stable.
 pub fn shrink(trial: Trial, signature: &Signature, options: &Options<'_>) -> Result<ShrinkResult, ShrinkError> {
-    shrink_within(trial, signature, options, u64::MAX)
-}
-
-/// Shrinks like [`shrink`], and also ends the search once its runs have cost `max_work` (see [`work`]).
-///
-/// If `options` has no time budget, the result depends only on `trial` and `max_work`.
-pub fn shrink_within(
-    trial: Trial,
-    signature: &Signature,
-    options: &Options<'_>,
-    max_work: u64,
-) -> Result<ShrinkResult, ShrinkError> {
-    shrink_if(trial, signature, options, max_work, Box::new(|_| true))
-}
-
-/// Shrinks like [`shrink_within`], but accepts only runs that also satisfy `condition`.
-#[doc(hidden)]
-pub fn shrink_if(
-    trial: Trial,
-    signature: &Signature,
-    options: &Options<'_>,
-    max_work: u64,
-    condition: Box<dyn Fn(&Trial) -> bool + Sync>,
-) -> Result<ShrinkResult, ShrinkError> {
-    let mut search = Search::new(trial, signature, options, max_work);
-    search.oracle.condition = condition;
+    let search = Search::new(trial, signature, options);
     optional_step::attempt("shrinking", || run_search(search, signature)).unwrap_or(Err(ShrinkError::Panicked))
 }
 
@@ -227,6 +219,7 @@ fn run_search(mut search: Search<'_>, signature: &Signature) -> Result<ShrinkRes
         check_rerun(&search.trial)?;
     }
 
+    search.trial.put_first(signature);
     Ok(ShrinkResult {
         is_minimal: !search.oracle.is_exhausted(),
         runs: search.oracle.run_count(),
@@ -257,9 +250,10 @@ pub fn check_rerun(trial: &Trial) -> Result<(), ShrinkError> {
 /// Returns `trial` with the results of the experiments that normally end a search. The experiments depend only on the
 /// run.
 pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, SimulationError> {
-    let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-    let mut search = Search::new(trial, signature, &options, u64::MAX);
+    let options = Options::default();
+    let mut search = Search::new(trial, signature, &options);
     search.trial.results.experiments = experiments::add_weaker_faults(&search, experiments::run_removals(&search)?)?;
+    search.trial.put_first(signature);
     Ok(search.trial)
 }
 
@@ -276,8 +270,8 @@ pub struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(trial: Trial, signature: &Signature, options: &'a Options<'a>, max_work: u64) -> Search<'a> {
-        let oracle = Oracle::new(&trial, signature.clone(), options, max_work);
+    fn new(trial: Trial, signature: &Signature, options: &'a Options<'a>) -> Search<'a> {
+        let oracle = Oracle::new(&trial, signature.clone(), options);
         Search { trial, oracle, last_confirmed: None, has_confirmed_short_waits: false }
     }
 
@@ -292,7 +286,6 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the size of the plan without its length, which the passes that move events change in both directions.
-    #[doc(hidden)]
     pub fn size_without_length(&self) -> Size {
         Size { length: Duration::ZERO, ..Size::from_plan(self.plan()) }
     }

@@ -94,7 +94,13 @@ fn rename_in_requests(plan: &mut Plan, rename_map: &RenameMap<'_>) {
     for planned in plan.scripts.iter_mut().flatten() {
         rename(&mut planned.node, rename_map);
     }
-    let ops = plan.scripts.iter_mut().flatten().map(|planned| &mut planned.op).chain(&mut plan.finale);
+    let ops = plan
+        .scripts
+        .iter_mut()
+        .flatten()
+        .map(|planned| &mut planned.op)
+        .chain(&mut plan.finale)
+        .chain(&mut plan.quiet_phase);
     for key in ops.filter_map(|op| op.key.as_mut()) {
         rename(key, rename_map);
     }

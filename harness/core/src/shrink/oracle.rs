@@ -11,11 +11,9 @@ use std::time::{Duration, Instant};
 use sha2::{Digest, Sha256};
 
 use super::{Options, Size, final_read_guard, work};
-use crate::judge::Overall;
-use crate::judge::Run;
-use crate::judge::durability;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
+use crate::judge::{Overall, Run, durability};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -55,13 +53,9 @@ pub struct Oracle<'a> {
     is_forbidden_loss: bool,
     /// Decides whether a run with the right signature fails for the original reason.
     pub guard: Box<dyn Fn(&Trial) -> bool + Sync>,
-    /// What the caller requires of a failure besides its signature. Unlike the guard, it also applies to experiments.
-    pub(super) condition: Box<dyn Fn(&Trial) -> bool + Sync>,
     /// Gives candidates shorter time limits. A failure under those limits still has to be confirmed.
     pub shortcut: Option<fn(&Case) -> Option<ShortenedCase>>,
     options: &'a Options<'a>,
-    /// The work limit for the search, in the units of [`work::run_cost`]. The experiments may exceed this limit by 50%.
-    max_work: u64,
     start_time: Instant,
     state: Mutex<SearchProgress>,
 }
@@ -126,17 +120,16 @@ struct Batch<'p> {
     should_stop: bool,
 }
 
-fn has_forbidden_loss(Trial { case, recording, results }: &Trial) -> bool {
+fn has_forbidden_loss(Trial { case, recording, results, .. }: &Trial) -> bool {
     Run::new(case, recording).assess_anomalies(results).losses().any(|loss| loss.basis.is_binding())
 }
 
 impl<'a> Oracle<'a> {
-    pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
+    pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>) -> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
         let state = Mutex::new(SearchProgress { size: Some(Size::from_plan(&case)), ..SearchProgress::default() });
         Oracle {
             guard: Box::new(|_| true),
-            condition: Box::new(|_| true),
             // A loss that the design allows has the same signature as one that it forbids.
             is_forbidden_loss: signature.checker == durability::CHECKER_NAME && has_forbidden_loss(original),
             case,
@@ -144,7 +137,6 @@ impl<'a> Oracle<'a> {
             must_be_conclusive,
             shortcut: None,
             options,
-            max_work,
             start_time: now(),
             state,
         }
@@ -196,7 +188,11 @@ impl<'a> Oracle<'a> {
         purpose: BatchPurpose,
     ) -> Result<Vec<(usize, Attempt)>, SimulationError> {
         let is_search = purpose == BatchPurpose::Search;
-        let max_work = if is_search { self.max_work } else { self.max_work.saturating_add(self.max_work / 2) };
+        let max_work = if is_search {
+            self.options.max_work
+        } else {
+            self.options.max_work.saturating_add(self.options.max_work / 2)
+        };
         let work_spent = self.state().work_spent;
         let batch =
             Batch { plans, started_digests: BTreeSet::new(), results: BTreeMap::new(), work_spent, should_stop: false };
@@ -261,7 +257,10 @@ impl<'a> Oracle<'a> {
             let has_reached_limit = |trial: &Trial| wait_after_main_phase(trial) >= shortened.smallest_limit;
             if attempt.is_failing {
                 // Later candidates are derived from this plan, so it must have the real limits.
-                return Ok(Attempt { trial: attempt.trial.map(|trial| Trial { case, ..trial }), ..attempt });
+                return Ok(Attempt {
+                    trial: attempt.trial.map(|trial| Trial::new(case, trial.recording, trial.results)),
+                    ..attempt
+                });
             }
             if !attempt.trial.as_ref().is_some_and(has_reached_limit) {
                 return Ok(attempt);
@@ -279,7 +278,7 @@ impl<'a> Oracle<'a> {
         let must_be_conclusive = purpose == BatchPurpose::Search && self.must_be_conclusive;
         let reproduces_failure = |trial: &Trial| {
             trial.signatures().contains(&self.signature)
-                && (self.condition)(trial)
+                && (self.options.condition)(trial)
                 && (!self.is_forbidden_loss || has_forbidden_loss(trial))
                 && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
                 && (purpose != BatchPurpose::Search || (self.guard)(trial))

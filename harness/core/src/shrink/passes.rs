@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::{Actor, Evidence, Kind};
-use netsplit_nemesis::NONE;
 use netsplit_workloads::{Op, Workload};
 
 use super::ddmin::ddmin;
@@ -90,7 +89,7 @@ pub fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
 /// phase.
 pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
-    if !search.plan().finale.is_empty() {
+    if search.plan().has_final_ops() {
         search.try_candidates(std::iter::once(without_final_reads(search, search.plan().clone())))?;
     }
     loop {
@@ -112,9 +111,9 @@ pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
 pub(super) fn without_final_reads(search: &Search<'_>, plan: Plan) -> Plan {
     // The report of an anomaly that the system allows also shows when the replicas agreed again.
     let case = &search.trial.case;
-    let is_allowed = is_trade_off(case.system.name) || case.has_stricter_model();
+    let is_allowed = is_trade_off(case.system.base_name()) || case.has_stricter_model();
     let quiet_ms = if is_allowed { plan.quiet_ms } else { 0 };
-    Plan { finale: Vec::new(), quiet_ms, ..plan }
+    Plan { finale: Vec::new(), quiet_phase: Vec::new(), quiet_ms, ..plan }
 }
 
 /// Truncates the main phase to `length_ms` and removes the faults and operations that would start after it.
@@ -131,16 +130,13 @@ pub fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
 
 /// Gives as many thresholds as possible their usual values.
 fn restore_thresholds(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let thresholds = search.trial.case.small_thresholds();
-    let is_threshold = |name: &&str| thresholds.iter().any(|threshold| threshold.nemesis.name == *name);
     ddmin(
         search,
-        |plan| plan.nemesis.split(',').filter(is_threshold).map(str::to_owned).collect(),
+        |plan| plan.thresholds.keys().cloned().collect(),
         |plan, restored: &[String]| {
-            let mut names: Vec<&str> = plan.nemesis.split(',').collect();
-            names.retain(|name| restored.iter().all(|restored_name| restored_name != name));
-            let nemesis = if names.is_empty() { NONE.name.to_owned() } else { names.join(",") };
-            Plan { nemesis, ..plan.clone() }
+            let mut plan = plan.clone();
+            plan.thresholds.retain(|name, _| !restored.contains(name));
+            plan
         },
     )
 }
@@ -159,6 +155,7 @@ pub fn remove_operations(search: &mut Search<'_>) -> Result<(), SimulationError>
 /// Removes final reads, and reduces the set of nodes that receive them.
 pub fn remove_final_reads(search: &mut Search<'_>) -> Result<(), SimulationError> {
     remove_entries(search, |plan| &mut plan.finale)?;
+    remove_entries(search, |plan| &mut plan.quiet_phase)?;
     remove_entries(search, |plan| &mut plan.finale_nodes)
 }
 
@@ -228,8 +225,7 @@ fn update_setup_and_final_reads(plan: &mut Plan, workload: &Workload) {
         return actions::remove_unused_client_setups(plan);
     }
     plan.setup = match_operations(&plan.setup, (workload.setup)(&plan.scripts));
-    let final_reads = match_operations(plan.final_reads(), (workload.finale)(&plan.scripts));
-    plan.finale = [&final_reads, plan.quiet_requests()].concat();
+    plan.finale = match_operations(&plan.finale, (workload.finale)(&plan.scripts));
 }
 
 /// Returns the operations in `new` that correspond to operations in `old`. An identical operation matches first.
@@ -302,6 +298,7 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_nemesis::NONE;
     use netsplit_workloads::PlannedOp;
 
     use super::*;

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use super::{Options, ShrinkError, shrink_if};
+use super::{Options, ShrinkError, shrink};
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
@@ -20,8 +20,8 @@ fn a_panic_in_the_search_is_an_error_of_the_search() {
     let signature = trial.signatures().remove(0);
 
     for jobs in [1, 2] {
-        let options = Options { jobs, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-        let result = shrink_if(trial.clone(), &signature, &options, u64::MAX, Box::new(|_| panic!("a bug")));
+        let options = Options { jobs, condition: &|_| panic!("a bug"), ..Options::default() };
+        let result = shrink(trial.clone(), &signature, &options);
         assert!(matches!(result, Err(ShrinkError::Panicked)));
     }
 }

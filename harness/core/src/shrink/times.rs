@@ -5,7 +5,7 @@ use netsplit_workloads::Workload;
 
 use super::Search;
 use super::passes::{pin_to_recorded_times, truncate_plan};
-use crate::plan::{Plan, to_millis};
+use crate::plan::{Delay, Plan, to_millis};
 use crate::simulate::SimulationError;
 
 /// Gaps are shortened by multiples of this duration, so that round times stay round.
@@ -111,14 +111,16 @@ fn with_delay(plan: &Plan, index: usize, delay_ms: u64) -> Plan {
 
 /// Resets as many links as possible to the default latency.
 fn reset_latencies(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let is_default = |plan: &Plan, ms| ms == DEFAULT_LATENCY_MS || ms == 0 && plan.deployment.has_local_network();
+    let is_default = |plan: &Plan, ms: &Delay| {
+        *ms == Delay::Fixed(DEFAULT_LATENCY_MS) || ms.max() == 0 && plan.deployment.has_local_network()
+    };
     super::ddmin::ddmin(
         search,
-        |plan| (0..plan.latencies.len()).filter(|index| !is_default(plan, plan.latencies[*index].ms)).collect(),
+        |plan| (0..plan.latencies.len()).filter(|index| !is_default(plan, &plan.latencies[*index].ms)).collect(),
         |plan, indices: &[usize]| {
             let mut plan = plan.clone();
             for index in indices {
-                plan.latencies[*index].ms = DEFAULT_LATENCY_MS;
+                plan.latencies[*index].ms = Delay::Fixed(DEFAULT_LATENCY_MS);
             }
             plan
         },

@@ -24,7 +24,7 @@ use super::shared_history::{self, SharedHistory};
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 use crate::recording::action_record::is_refusal;
-use crate::recording::log;
+use crate::recording::log_capture;
 
 /// The delay before a client retries a setup operation or a final read.
 pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
@@ -161,7 +161,7 @@ impl ClientTask {
 
     /// Returns this client's share of the final reads, each with its node.
     pub fn final_reads<'p>(&self, plan: &'p Plan) -> Vec<(Arc<str>, &'p Op)> {
-        let reads = plan.finale_nodes.iter().flat_map(|node| plan.final_reads().iter().map(move |op| (node, op)));
+        let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
         self.share(plan, reads).map(|(node, op)| (node.as_str().into(), op)).collect()
     }
 
@@ -187,7 +187,7 @@ impl ClientTask {
 
     /// Returns whether this client performs the quiet phase.
     fn has_quiet_phase(&self, plan: &Plan) -> bool {
-        self.index == 0 && !plan.quiet_requests().is_empty()
+        self.index == 0 && !plan.quiet_phase.is_empty()
     }
 
     /// Sends the [quiet requests](quiet), provided that every node has recovered.
@@ -196,7 +196,7 @@ impl ClientTask {
             return;
         }
 
-        for round in quiet::rounds(case.quiet_requests()) {
+        for round in quiet::rounds(&case.quiet_phase) {
             sleep(Duration::from_millis(case.quiet_ms)).await;
             // A fault or an idle timeout may have broken the old connections.
             self.client = case.create_client(net.clone());
@@ -267,5 +267,5 @@ fn log_event(process_id: u64, node: &str, Event { kind, f, key, value, error, ..
     }
 
     let kind = format!("{kind:?}").to_lowercase();
-    log::with_host(CLIENTS, || tracing::debug!(process = process_id, %node, %key, %value, error, "{kind} {f}"));
+    log_capture::with_host(CLIENTS, || tracing::debug!(process = process_id, %node, %key, %value, error, "{kind} {f}"));
 }

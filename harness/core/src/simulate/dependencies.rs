@@ -47,7 +47,7 @@ mod interposed {
     use netsplit_runtime::node::clock::START_TIME;
     use netsplit_runtime::node::process::Process;
 
-    use crate::recording::log;
+    use crate::recording::log_capture;
     pub(crate) use crate::simulate::interpose::has_stuck_job;
     use crate::simulate::interpose::{self, Clocks};
 
@@ -61,7 +61,7 @@ mod interposed {
 
     fn read_clocks() -> Clocks {
         let Some(elapsed) = Process::current_time() else {
-            let now = START_TIME + log::time_between_steps();
+            let now = START_TIME + log_capture::time_between_steps();
             return Clocks::new(now, now);
         };
 

@@ -76,7 +76,7 @@ fn find_disputed_reads<'c>(case: &'c Case, history: &History) -> Vec<&'c Op> {
             && responses.contains_key(&(op.f.as_str(), &key, &op.value()))
             && written_keys.iter().any(|written| **written == key || written.is_nil() || key.is_nil())
     };
-    case.final_reads().iter().filter(is_disputed).collect()
+    case.finale.iter().filter(is_disputed).collect()
 }
 
 /// Returns each node's last response to each request that began at or after `since`.

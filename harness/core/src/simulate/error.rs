@@ -86,13 +86,11 @@ pub enum ProgramError {
 
 impl ProgramError {
     /// Returns whether every other run of this cluster would fail with the same error.
-    #[doc(hidden)]
     pub fn affects_all_runs(&self) -> bool {
         !matches!(self, ProgramError::Engine(Error::NotRepeatable { .. } | Error::Excess { .. } | Error::System { .. }))
     }
 
     /// Converts an exceeded resource limit into a finding. Any other error is returned unchanged as `Err`.
-    #[doc(hidden)]
     pub fn into_finding(self) -> Result<EarlyTermination, ProgramError> {
         match self {
             ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(EarlyTermination {

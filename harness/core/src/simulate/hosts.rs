@@ -17,14 +17,14 @@ use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
-use netsplit_runtime::redis::{EmbeddedRedis, host};
-use netsplit_runtime::system::parameters::Parameters;
+use netsplit_runtime::redis::{AppendFsync, EmbeddedRedis, host};
+use netsplit_runtime::system::parameters::{Parameters, Value};
 use turmoil::Sim;
 
 use super::connection_faults::ConnectionFaults;
 use super::supervisor::Supervisor;
 use crate::plan::case::Case;
-use crate::recording::log;
+use crate::recording::log_capture;
 
 /// The secret that the nodes of a run share.
 const CLUSTER_SECRET: &str = "netsplit";
@@ -52,7 +52,9 @@ impl Hosts {
             let machine = Machine {
                 disk: SimulatedDisk::with_sync_latency(case.sync_latency(&host)),
                 // Unlike turmoil's clock, this time source also works between two steps.
-                clock: Clock::from_time_source(|| START_TIME + Process::current_time().unwrap_or_else(log::now)),
+                clock: Clock::from_time_source(|| {
+                    START_TIME + Process::current_time().unwrap_or_else(log_capture::now)
+                }),
                 pause_gate: PauseGate::for_host(&host),
                 threads: ThreadControl::default(),
             };
@@ -76,7 +78,6 @@ impl Hosts {
     pub fn net(&self, host: &str) -> Net {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
             .with_timeout_scale(self.timeout_scale)
-            .with_parameters(self.parameters)
     }
 
     /// Returns the simulated disk of each host.
@@ -93,6 +94,7 @@ impl Hosts {
         let monitor = self.monitor.clone();
         let machine = self.machines[name].clone();
         let supervisor = self.supervisor.clone();
+        let parameters = self.parameters;
         let seed = case.seed;
         let system = case.system;
         let start_count = Cell::new(0_u64);
@@ -104,6 +106,7 @@ impl Hosts {
                 id: id.clone(),
                 peers: peers.clone(),
                 cookie: CLUSTER_SECRET.into(),
+                parameters,
                 rng: labeled_rng(seed, &format!("node {id} life {incarnation}")),
                 disk: machine.disk.disk(),
                 clock: machine.clock.clone(),
@@ -113,7 +116,7 @@ impl Hosts {
 
             monitor.record_process_reset(&id);
             let gate = machine.pause_gate.clone();
-            let process = Process::for_node(&node, gate.clone(), log::time_between_steps());
+            let process = Process::for_node(&node, gate.clone(), log_capture::time_between_steps());
             process.run(supervisor.clone().supervise(id.to_string(), gate, (system.start)(node)))
         });
     }
@@ -121,6 +124,7 @@ impl Hosts {
     /// Registers the simulated Redis, if the system uses Redis. Each start loads the append-only file from its disk.
     pub fn start_redis(&self, sim: &mut Sim<'_>, case: &Case) {
         let Some(fsync) = case.system.redis else { return };
+        let appendfsync = AppendFsync::of_host(fsync, self.parameters);
         let net = self.net(REDIS_HOST);
         let monitor = self.monitor.clone();
         let machine = self.machines[REDIS_HOST].clone();
@@ -133,7 +137,7 @@ impl Hosts {
                 let redis = EmbeddedRedis::load(disk.disk(), fsync.torn_transaction_policy())?
                     .with_clock(clock)
                     .with_monitor(&monitor, &REDIS_HOST.into());
-                host::serve(net, redis, fsync).await
+                host::serve(net, redis, appendfsync).await
             })
         });
     }
@@ -228,6 +232,7 @@ impl Machines for Hosts {
 /// Returns the parameters in the system's name, followed by the thresholds that the plan makes small.
 fn node_parameters(case: &Case) -> Parameters {
     let given = case.variant().parameters;
-    let small: Vec<_> = case.small_thresholds().iter().map(|limit| (limit.parameter.name, limit.small)).collect();
+    let small: Vec<_> =
+        case.small_thresholds().map(|(parameter, value)| (parameter.name, Value::Count(value))).collect();
     if small.is_empty() { given } else { Parameters([given.0, &small].concat().leak()) }
 }

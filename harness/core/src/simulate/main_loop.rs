@@ -14,7 +14,7 @@ use turmoil::Sim;
 use super::fault_queue::{FaultQueue, apply_due_faults};
 use super::{RunState, dependencies, panics};
 use crate::plan::{Plan, to_millis};
-use crate::recording::log;
+use crate::recording::log_capture;
 
 /// Starts the hosts of a run, and advances whatever runs outside of turmoil.
 pub trait Driver {
@@ -59,7 +59,7 @@ pub(super) fn run_main_loop<D: Driver>(
     while !cancel_flag.load(Ordering::Relaxed) {
         let now = sim.elapsed();
         let now_ms = to_millis(now);
-        log::set_time_between_steps(now);
+        log_capture::set_time_between_steps(now);
         if driver.before_step(now).is_break() {
             return Ok(now);
         }

@@ -13,7 +13,6 @@
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `watchdog` | Ends a run in which a task never yields |
 //! | `panics` | Catches panics in node code and reports them as findings |
-//! | [`redis_server`] | The version of the real Redis |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 pub mod clients;
@@ -30,7 +29,6 @@ pub mod main_loop;
 pub mod panics;
 pub mod progress;
 mod readiness;
-pub mod redis_server;
 pub mod shared_history;
 mod state;
 mod supervisor;
@@ -80,14 +78,12 @@ pub(crate) fn run_outline(case: &Case) -> Result<Recording, UnfinishedRun> {
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
-#[doc(hidden)]
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
     let recording = case.deployment.simulate(case, Mode::Full, cancel_flag).map_err(|run| run.reason)?;
     Ok(if cancel_flag.load(Ordering::Relaxed) { None } else { Some(recording) })
 }
 
 /// Repeats the run of a simulated system, but never lets the network take `message`. This tests a recorded cause.
-#[doc(hidden)]
 pub fn run_without_message(case: &Case, message: MessageId) -> Recording {
     record(case, Mode::Without(message), &AtomicBool::new(false))
 }
@@ -136,7 +132,11 @@ fn record(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Recording {
     };
 
     let result = dependencies::warm_up(case, record).and_then(|()| record());
-    result.unwrap_or_else(|stall| Recording { log: stall.to_string(), panicked: Some(stall), ..Recording::default() })
+    result.unwrap_or_else(|stall| {
+        let mut recording = Recording::default();
+        recording.log.push_note(stall.to_string());
+        Recording { panicked: Some(stall), ..recording }
+    })
 }
 
 /// Drives a run in which turmoil's steps do all the work.
@@ -194,6 +194,6 @@ fn build_sim(plan: &Plan) -> Sim<'static> {
 
 fn set_latencies(sim: &Sim<'_>, plan: &Plan) {
     for link in &plan.latencies {
-        sim.set_link_latency(link.a.as_str(), link.b.as_str(), Duration::from_millis(link.ms));
+        sim.set_link_latency(link.a.as_str(), link.b.as_str(), Duration::from_millis(link.ms.initial()));
     }
 }

@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use netsplit_nemesis::inject::{FaultImpacts, Injector};
+use netsplit_runtime::annotations::failures;
 use netsplit_runtime::node::REDIS_HOST;
 
 use super::hosts::Hosts;
@@ -13,9 +14,8 @@ use super::progress::ProgressTracker;
 use super::shared_history::SharedHistory;
 use super::{build_sim, dependencies, panics, set_latencies};
 use crate::plan::case::Case;
-use crate::recording::log::{self, Log};
+use crate::recording::log_capture::{self, SharedLog};
 use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
-use netsplit_runtime::annotations::failures;
 
 /// Everything that the hosts, the clients and the nemesis of one run share. Clones refer to the same run.
 #[derive(Clone)]
@@ -29,7 +29,7 @@ pub struct RunState {
     /// The nodes' responses to the clients.
     pub progress: ProgressTracker,
     /// The log lines of all hosts.
-    pub log: Log,
+    pub log: SharedLog,
     impacts: FaultImpacts,
 }
 
@@ -41,14 +41,14 @@ impl RunState {
             history: SharedHistory::for_plan(&case),
             case: Rc::new(case),
             progress: ProgressTracker::default(),
-            log: Log::default(),
+            log: SharedLog::default(),
             impacts: FaultImpacts::default(),
         }
     }
 
     /// Stops recording what only the report of a failure needs, unless a replay could not provide it or the log shows it.
     pub(super) fn keep_only_outline(&self) {
-        if self.case.is_nondeterministic() || log::is_verbose() {
+        if self.case.is_nondeterministic() || log_capture::is_verbose() {
             return;
         }
 
@@ -67,7 +67,8 @@ impl RunState {
             let machines = driver.start(&mut sim, self);
             set_latencies(&sim, case);
 
-            let latencies_ms = case.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms)).collect();
+            let latencies_ms =
+                case.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms.initial())).collect();
             let injector = Injector::new(case.cluster(), latencies_ms, machines, self.impacts.clone());
             let end = run_main_loop(&mut sim, self, injector, driver, cancel_flag);
 
@@ -78,14 +79,14 @@ impl RunState {
             end
         };
 
-        log::capture(&self.log, || panics::catch(run))
+        log_capture::capture(&self.log, || panics::catch(run))
     }
 
     /// Removes and returns what the run has recorded. The `stopped_hosts` have exited and were not restarted.
     pub fn take_recording(&self, end: Result<Duration, EarlyTermination>, stopped_hosts: &[String]) -> Recording {
         let Hosts { recorder, monitor, supervisor, link_conditions, .. } = &self.hosts;
 
-        let (message_log, mut contents) = recorder.take_with_contents();
+        let (message_log, contents) = recorder.take_with_contents();
         let mut annotations = monitor.take_annotations();
         let marks = self.case.registry.hooks(self.case.system).marks.iter();
         annotations.marks = marks.map(|mark| (*mark, annotations.marks.contains_key(mark))).collect();
@@ -99,12 +100,12 @@ impl RunState {
         let disks = self.hosts.disks().into_iter();
         annotations.storage.disk_writes = disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
         annotations.storage.is_incomplete |= annotations.storage.disk_writes.len() < self.hosts.machines.len();
-        contents.annotations = annotations;
 
         let mut recording = Recording {
             history: self.history.take(),
             record: message_log,
             contents,
+            annotations,
             log: self.log.take(),
             impacts: self.impacts.take(),
             exits: supervisor.exits(),
@@ -121,7 +122,7 @@ impl RunState {
             }
             // No node counts as stuck, because the run ended before the final reads could show a recovery.
             Err(termination) => {
-                recording.log.push_str(&termination.to_string());
+                recording.log.push_note(termination.to_string());
                 recording.simulated = recording.history.events().next_back().map_or(Duration::ZERO, |event| event.time);
                 recording.panicked = Some(termination);
             }

@@ -64,7 +64,6 @@ impl UnknownNameError {
 
     /// Adds a sentence to the end of the message.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_hint(self, hint: &str) -> UnknownNameError {
         UnknownNameError { all: format!("{}. {hint}", self.all), ..self }
     }

@@ -10,7 +10,6 @@ use super::clients;
 use super::lesson::Lesson;
 use super::messages::Message;
 use super::playback::{HostView, HostViews, to_millis};
-use crate::recording::log;
 use crate::report::context::ReportContext;
 use crate::report::formatting::{format_duration, format_list};
 
@@ -111,7 +110,7 @@ fn message_events(lesson: &Lesson, messages: &[Message]) -> Vec<Event> {
 
 /// Returns an event for each node log line that matches an entry of `Lesson::log_descriptions`.
 fn log_events(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<Event> {
-    let lines = log::parse_lines(&context.recording.log);
+    let lines = context.recording.log.host_lines();
     let events = lines.filter_map(|line| {
         let (_, action) = lesson.log_descriptions.iter().find(|(pattern, _)| line.text.contains(pattern))?;
         Some(Event::new(to_millis(line.time), format!("{} {action}.", line.host)))

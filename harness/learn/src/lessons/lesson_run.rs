@@ -70,8 +70,8 @@ impl LessonRun {
         let plan: Plan = serde_json::from_str(lesson.plan_json)?;
         let case = Case::from_plan(apply_variation(plan, &scenario.variation), registry)?;
         let trial = Trial::run(case)?;
-        let report = Report::of_trial(&trial);
-        let context = ReportContext::new(&report);
+        let report = Report::new(&trial);
+        let context = ReportContext::of_trial(&trial);
         let playback = Playback::new(lesson, &context);
         let account = report.cause_figure();
         let sentences: Vec<&str> = playback.events.iter().map(|event| event.says.as_str()).collect();
@@ -101,7 +101,7 @@ impl LessonRun {
         }
         Ok(LessonRun {
             scenario,
-            capsule: Capsule::new(&trial.case, &trial.results, None),
+            capsule: Capsule::new(&trial.case, &trial.results),
             playback,
             notes,
             questions,

@@ -29,7 +29,7 @@ pub struct Counterexample {
     /// The run's seed.
     pub seed: u64,
     /// How often the anomaly occurs among runs that differ only in their seed.
-    pub frequency: Frequency,
+    pub frequency: Frequency<'static>,
 }
 
 /// Collects one counterexample per system and anomaly from the first finding of each aggregate.
@@ -49,7 +49,7 @@ pub fn from_aggregates(aggregates: &[Aggregate], seed_count: u64) -> Vec<Counter
                 workload: workload.clone(),
                 nemesis: aggregate.nemesis.clone(),
                 seed: *seed,
-                frequency: Frequency { alike: aggregate.alike, runs: seed_count },
+                frequency: Frequency { alike: aggregate.alike, runs: seed_count, command: None },
             });
         }
     }
@@ -88,7 +88,7 @@ pub(super) fn from_runs(cell: &Cell, signature: Signature, runs: &[Vec<Signature
         workload: cell.workload.clone(),
         nemesis: cell.nemesis.clone(),
         seed,
-        frequency: Frequency { alike: matching_runs, runs: runs.len() as u64 },
+        frequency: Frequency { alike: matching_runs, runs: runs.len() as u64, command: None },
         signature,
     })
 }

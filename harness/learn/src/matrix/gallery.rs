@@ -2,14 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_core::pipeline::Contents;
+
 use super::Scope;
 use super::aggregate::Aggregate;
 use super::counterexamples::{self, Counterexample};
 use super::tour::STOPS;
 use crate::capsule;
+use crate::report::Frequency;
 use crate::shrink::{Size, with_experiments};
-use netsplit_campaign::SweepError;
-use netsplit_campaign::jobs::{Jobs, JobsError};
 
 /// Finds the first counterexample for each anomaly in `aggregates`.
 ///
@@ -49,7 +52,6 @@ pub fn find_examples(
 
 /// A shrunk counterexample whose files have not been written yet.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct ShrunkExample {
     dir: PathBuf,
     files: capsule::OutputFiles,
@@ -77,7 +79,9 @@ pub fn shrink_examples(
         let shrunk_trial = example.shrink(scope, max_candidates, jobs.stop)?.trial;
         let trial = with_experiments(shrunk_trial, &example.signature)?;
         let dir = dir.join(example.dir_name());
-        let files = trial.files_with_frequency(&dir, example.frequency, &example.command_from(first_seed, scope));
+        let command = example.command_from(first_seed, scope);
+        let frequency = Frequency { command: Some(&command), ..example.frequency };
+        let files = trial.files(&dir, Contents::ReportsWith(frequency));
         let files = files.map_err(SweepError::write_error(&dir))?;
         Ok(ShrunkExample { dir, files, size: Size::from_plan(&trial.case) })
     })?;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use netsplit_checker::Limits;
 use netsplit_checker::registers::hierarchy::ModelVerdicts;
-use netsplit_checker::{History, Value, Verdict};
+use netsplit_checker::{History, Limits, Value, Verdict};
+use netsplit_compare::metrics::freshness::Freshness;
+pub use netsplit_compare::statistics::Ratio;
 use netsplit_runtime::system::Level;
 
 use super::model_results::{ModelResult, ModelStatus};
@@ -12,8 +13,6 @@ pub use super::service_stats::ServiceStats;
 use crate::judge::{Run, Signature, convergence};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
-use netsplit_compare::metrics::freshness::Freshness;
-pub use netsplit_compare::statistics::Ratio;
 
 /// The measurements from one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,7 +48,7 @@ impl Measurement {
 
     /// Extracts everything except availability, latency and traffic.
     pub(super) fn without_service(trial: &Trial) -> Measurement {
-        let Trial { case, recording, results } = trial;
+        let Trial { case, recording, results, .. } = trial;
         let plan = &case.plan;
         let facts = Run::new(case, recording).facts;
         Measurement {

@@ -4,13 +4,13 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_compare::metrics::served_at;
+use netsplit_compare::statistics::Ratio;
 use netsplit_nemesis::Fault;
 
 use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::recording::Recording;
-use netsplit_compare::metrics::served_at;
-use netsplit_compare::statistics::Ratio;
 
 /// Explains majority-side availability to a reader.
 pub(super) const MAJORITY_DEFINITION: &str = "The share of requests that succeeded before the partition healed, at nodes \
@@ -55,7 +55,7 @@ impl Partition<'_> {
 pub(super) fn by_side(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Availability {
     let nodes = case.client_facing_nodes();
     let partitions = find_partitions(case, recording, &nodes);
-    let max_latency_ms = case.latencies.iter().map(|link| link.ms).max().unwrap_or(0);
+    let max_latency_ms = case.latencies.iter().map(|link| link.ms.max()).max().unwrap_or(0);
     let min_length = Duration::from_millis(MIN_PARTITION_LATENCIES * max_latency_ms);
     let mut availability = Availability::default();
     for operation in operations {
@@ -111,7 +111,7 @@ mod tests {
         };
         let mut case = Case::generate(2, &config, &Registry::builtin()).unwrap();
         case.plan.schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms, mid_sync: false, fault }];
-        case.plan.finale.clear();
+        case.plan.clear_final_ops();
         let recording = simulate::run(&case).unwrap();
         by_side(&case, &recording, &recording.history.operations().unwrap())
     }

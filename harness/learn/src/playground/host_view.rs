@@ -84,7 +84,7 @@ impl<'a> HostHistory<'a> {
         replica: &'a Replica<'a>,
         faults: &'a [ActiveFault<'a>],
     ) -> HostHistory<'a> {
-        let disk_writes = context.recording.contents.annotations.storage.disk_writes.get(&replica.name);
+        let disk_writes = context.recording.annotations.storage.disk_writes.get(&replica.name);
         HostHistory { replica, faults, disk_writes: disk_writes.map_or(&[], Vec::as_slice) }
     }
 

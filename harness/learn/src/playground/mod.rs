@@ -136,7 +136,7 @@ impl Playground {
     /// Returns the capsule of one design, as JSON.
     pub fn capsule(&self, query: &[(String, String)]) -> Result<Vec<u8>> {
         let trial = self.selected_run(query)?.trial;
-        Ok(serde_json::to_vec_pretty(&Capsule::new(&trial.case, &trial.results, None)).expect("a capsule serializes"))
+        Ok(serde_json::to_vec_pretty(&Capsule::new(&trial.case, &trial.results)).expect("a capsule serializes"))
     }
 
     /// Returns the history of one design, as JSON Lines.

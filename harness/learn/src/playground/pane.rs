@@ -16,13 +16,13 @@ use crate::judge::Overall;
 use crate::lessons::playback::to_millis;
 use crate::pipeline::Trial;
 use crate::report::context::ReportContext;
+use crate::report::formatting;
 use crate::report::layout::render_inline_code;
-use crate::report::{Report, formatting};
 
 /// Renders the design at `position` of the scenario. The player shows `period_ms`.
 pub(super) fn render(scenario: &PageState, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Html {
     let Trial { case, results, .. } = &run.trial;
-    let context = ReportContext::new(&Report::of_trial(&run.trial));
+    let context = ReportContext::of_trial(&run.trial);
     let faults = ActiveFault::all(&context);
     let timeline = Timeline::new(&context, &faults, period_ms);
     let link = |path: &str| format!("{}&design={position}", scenario.address(path));

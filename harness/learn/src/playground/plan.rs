@@ -49,6 +49,7 @@ fn without_steps(playground: &Playground, scenario: &PageState, system: &System)
             setup: Vec::new(),
             scripts: vec![Vec::new()],
             finale: Vec::new(),
+            quiet_phase: Vec::new(),
             start_ms: 0,
             length_ms: scenario.start_ms() + WAIT_MS,
             ..case.plan.clone()

@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::data::DataType;
 use netsplit_checker::{Operation, Value};
+use netsplit_compare::experiment::example::put_evidence_first;
+use netsplit_compare::metrics::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use netsplit_compare::metrics::claim::tests_safety;
 use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::simulate::run_unless_canceled;
 use netsplit_runtime::system::Level;
@@ -15,12 +18,9 @@ use crate::judge::{Run, check_run};
 use crate::lessons::playback::to_millis;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
+use crate::report::Report;
 use crate::report::context::ReportContext;
-use crate::report::{Report, SavedRun};
 use crate::rerun_command::Launcher;
-use netsplit_compare::experiment::example::put_evidence_first;
-use netsplit_compare::metrics::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
-use netsplit_compare::metrics::claim::tests_safety;
 
 /// The least time between two steps. It lets the messages of a request arrive at the other nodes.
 const PAUSE_MS: u64 = 50;
@@ -44,7 +44,7 @@ impl DesignRun {
         let recording = run_unless_canceled(&case, &playground.cancel_flag).map_err(BadRequest::new)?;
         let recording = recording.ok_or_else(|| BadRequest::new("The request was canceled."))?;
         let results = check_run(&case, &recording);
-        let trial = Trial { case, recording, results };
+        let trial = Trial::new(case, recording, results);
 
         let run = Run::new(&trial.case, &trial.recording);
         let assessment = run.assess_anomalies(&trial.results);
@@ -111,13 +111,13 @@ impl DesignRun {
 
     /// Returns the checker's summary of a finding that has no name of its own in a comparison.
     pub(super) fn summary(&self, anomaly: &Anomaly) -> String {
-        Report::of_trial(&self.with_evidence(anomaly)).heading()
+        Report::new(&self.with_evidence(anomaly)).heading()
     }
 
     /// Returns the Cause entry of the anomaly's report.
     pub(super) fn cause(&self, anomaly: &Anomaly) -> Option<String> {
         let trial = self.with_evidence(anomaly);
-        Report::of_trial(&own_stale_read(&trial, anomaly).unwrap_or(trial)).cause()
+        Report::new(&own_stale_read(&trial, anomaly).unwrap_or(trial)).cause()
     }
 
     /// Returns whether an anomaly has happened by a time. A write is lost once no host can bring it back.
@@ -126,7 +126,7 @@ impl DesignRun {
         match anomaly.name.as_str() {
             STALE_READ => own_stale_read(&trial, anomaly).is_some(),
             LOST_WRITE => {
-                let context = ReportContext::new(&Report::of_trial(&trial));
+                let context = ReportContext::of_trial(&trial);
                 context
                     .account()
                     .and_then(|account| account.miss.as_ref()?.loss.as_ref())
@@ -171,7 +171,7 @@ impl DesignRun {
         let anomaly = position.and_then(|position| self.anomalies.get(position));
         let trial = anomaly.map_or_else(|| self.trial.clone(), |anomaly| self.with_evidence(anomaly));
         let launcher = Launcher::for_system(trial.case.system.name);
-        SavedRun::new(&trial, &launcher, "capsule.json".as_ref()).html()
+        Report::new(&trial).with_capsule(&launcher, "capsule.json".as_ref()).html()
     }
 }
 

@@ -97,7 +97,7 @@ pub fn reproduce_finding(
     let runs = run_seeds(&registry_for(server), is_published_finding, |runs| {
         runs.broken > 0 || runs.cpu >= phase_budget || must_stop(runs)
     })?;
-    let options = Options { jobs: 1, budget: phase_budget, stop: budget.stop, progress: &|_, _| () };
+    let options = Options { budget: phase_budget, stop: budget.stop, ..Options::default() };
     let shrunk = runs.first.clone().and_then(|(trial, signature)| shrink(trial, &signature, &options).ok());
     let has_enough_runs = |stronger_runs: &SeedResults| {
         (stronger_runs.made >= runs.made && stronger_runs.cpu >= phase_budget) || must_stop(stronger_runs)

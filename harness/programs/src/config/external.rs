@@ -8,7 +8,6 @@ use crate::config_types::{ProgramCluster, ProgramDigests};
 
 impl ProgramCluster {
     /// Reads the values that a stored config lacks from its project. A value that is not available stays missing.
-    #[doc(hidden)]
     pub fn restore_external_values(&mut self) {
         let Some(file) = self.file.as_ref().filter(|_| !self.application.external.is_empty()) else { return };
         let Ok(current) = read(Path::new(file)) else { return };

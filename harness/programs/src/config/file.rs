@@ -63,7 +63,6 @@ pub fn read(path: &Path) -> Result<ProgramCluster, ConfigFileError> {
 }
 
 /// Reads a config file like [`read`], and also returns the warnings about its Compose project.
-#[doc(hidden)]
 pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic>), ConfigFileError> {
     let make_error = |line, reason| ConfigFileError { path: path.to_owned(), line, reason };
     let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| make_error(None, error.to_string()))?;

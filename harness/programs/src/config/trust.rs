@@ -197,6 +197,7 @@ const fn assert_nested_keys_are_reviewed() {
                  refused: _,
                  value: _,
                  base64: _,
+                 options: _,
              }: Request| ();
     let _ = |RequestOptions { ok_texts: _, refused_texts: _, extra_none: _, unknown_outcome: _, login: _ }: RequestOptions| ();
     let _ = |Login { user: _, password: _, database: _ }: Login| ();

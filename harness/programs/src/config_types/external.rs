@@ -71,7 +71,6 @@ impl ProgramCluster {
     }
 
     /// Records which strings contain one of `values`. Each value comes with the name of its source.
-    #[doc(hidden)]
     pub fn mark_external_values(&mut self, values: &BTreeSet<(String, String)>) {
         let json = self.to_json();
         let mut secret_names: BTreeSet<&String> =
@@ -93,14 +92,12 @@ impl ProgramCluster {
 
     /// Returns the config in the form in which it may be stored.
     #[must_use]
-    #[doc(hidden)]
     pub fn without_external_values(&self) -> ProgramCluster {
         self.replace_external_strings(|_, names| Some(placeholder(names).into()))
     }
 
     /// Returns a checksum of the strings from each source, which is too short to confirm a guessed value. Passwords and the
     /// project's path are left out, because they often differ between the jobs of one pipeline.
-    #[doc(hidden)]
     pub fn external_checksums(&self) -> BTreeMap<String, String> {
         let json = self.to_json();
         let project_dir = self.config_dir().display().to_string();
@@ -118,7 +115,6 @@ impl ProgramCluster {
     }
 
     /// Returns each string that contains an external value, after the name of one of its sources.
-    #[doc(hidden)]
     pub fn external_strings(&self) -> BTreeSet<(String, String)> {
         let json = self.to_json();
         let to_pair = |(pointer, names): (&String, &BTreeSet<String>)| {
@@ -128,7 +124,6 @@ impl ProgramCluster {
     }
 
     /// Returns each string that contains an external value, after its own key, such as the name of its variable.
-    #[doc(hidden)]
     pub fn external_settings(&self) -> Vec<(String, String)> {
         let json = self.to_json();
         let to_pair = |pointer: &String| {
@@ -138,7 +133,6 @@ impl ProgramCluster {
     }
 
     /// Returns the names of the sources whose values have not been restored.
-    #[doc(hidden)]
     pub fn missing_external_values(&self) -> BTreeSet<&str> {
         let json = self.to_json();
         let mut missing = BTreeSet::new();

@@ -226,14 +226,12 @@ impl ProgramCluster {
     }
 
     /// Converts a JSON value to a config, without validating the config.
-    #[doc(hidden)]
     pub fn from_json(json: serde_json::Value) -> Result<ProgramCluster, serde_json::Error> {
         serde_json::from_value(json)
     }
 
     /// Sets the date to `date`, unless the config already has a date.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_default_date(mut self, date: &str) -> ProgramCluster {
         self.date.get_or_insert_with(|| date.to_owned());
         self
@@ -243,7 +241,6 @@ impl ProgramCluster {
     /// if the config has no date.
     ///
     /// The time is 23:00 on the config's date, so that a certificate created earlier that day is valid.
-    #[doc(hidden)]
     pub fn initial_clock_time(&self) -> Option<Duration> {
         let midnight = self.date.as_deref().and_then(|day| date::parse_date(day).ok())?;
         Some(midnight + Duration::from_hours(23))

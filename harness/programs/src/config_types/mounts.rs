@@ -20,7 +20,6 @@ pub struct Mounts {
 
 impl ProgramCluster {
     /// Returns the directories that the nodes see.
-    #[doc(hidden)]
     pub fn mounts(&self) -> Mounts {
         let outer_dir = self.outer_project_dir().filter(|_| !self.real_time);
         let project_dir = match (&self.file, &self.maelstrom) {
@@ -63,7 +62,6 @@ impl ProgramCluster {
 
     /// Returns the canonical path of the directory whose files move with the config file: the Git checkout, or else the
     /// project directory. Returns `None` if the cluster has no project.
-    #[doc(hidden)]
     pub fn checkout_dir(&self) -> Option<PathBuf> {
         self.file.as_ref()?;
         let project_dir = self.mounts().project_dir?.canonicalize().ok()?;

@@ -20,7 +20,6 @@ pub fn split_node_name(node: &str) -> (&str, &str) {
 
 impl ProgramCluster {
     /// Fails if `--nodes` cannot have the value `node_count` for this config.
-    #[doc(hidden)]
     pub fn check_node_count(&self, node_count: usize) -> Result<(), String> {
         if node_count != 1 && !self.has_command_nodes() {
             return Err("`--nodes` does not apply to a Compose file; set the `replicas` of a service instead".into());
@@ -56,7 +55,6 @@ impl ProgramCluster {
     }
 
     /// Returns the default value of `--nodes`: the number of nodes that run `command`, or 1 if there is no `command`.
-    #[doc(hidden)]
     pub fn default_node_count(&self) -> usize {
         self.nodes.max(1)
     }
@@ -81,7 +79,6 @@ impl ProgramCluster {
 
     /// Returns every command with placeholders that the config runs on this machine. See also
     /// [`ProgramCluster::literal_commands`].
-    #[doc(hidden)]
     pub fn all_commands(&self) -> impl Iterator<Item = &Words<NodeContext>> {
         let override_commands = self.node.values().flat_map(|node| node.command.iter().chain(&node.prepare));
         let service_commands =
@@ -97,7 +94,6 @@ impl ProgramCluster {
     }
 
     /// Returns every command without placeholders that the config runs on this machine.
-    #[doc(hidden)]
     pub fn literal_commands(&self) -> Vec<Vec<String>> {
         let mut commands = Vec::new();
         commands.extend(self.application.services.values().flat_map(Service::commands).cloned());
@@ -114,7 +110,6 @@ impl ProgramCluster {
 
     /// Returns the absolute path of the config file's directory. A relative config path is resolved from netsplit's
     /// working directory, even if the path comes from a capsule.
-    #[doc(hidden)]
     pub fn config_dir(&self) -> PathBuf {
         let dir = self.file.as_deref().map(Path::new).and_then(Path::parent).unwrap_or(Path::new(""));
         std::path::absolute(dir.join(".")).unwrap_or_else(|_| dir.to_owned())

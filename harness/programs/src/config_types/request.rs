@@ -7,7 +7,6 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 use self::ProtocolCall::{Http, Redis, Sql};
 use crate::config_types::request_config::RequestOptions;
@@ -27,10 +26,6 @@ pub enum Dialect {
 }
 
 /// A single request, sent over HTTP or over the Redis, PostgreSQL or MySQL protocol.
-///
-/// The config keys `unknown`, `user`, `password` and `database`, and the strings in `ok`, `refused` and `none`, have no
-/// corresponding fields. To set them, deserialize a request. They are stored with the request's path, command or
-/// statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The path of a GET.
@@ -76,6 +71,8 @@ pub struct Request {
     pub value: Option<String>,
     /// Whether the value in the response is base64-encoded.
     pub base64: bool,
+    /// The texts that classify a response, and the login.
+    pub options: RequestOptions,
 }
 
 /// The protocol of a request, with its path, command or statement.
@@ -111,24 +108,9 @@ impl Request {
         self.protocol_calls()[0]
     }
 
-    /// Returns the settings that are not public fields.
-    pub fn options(&self) -> &RequestOptions {
-        static DEFAULT: LazyLock<RequestOptions> = LazyLock::new(RequestOptions::default);
-        self.templates().next().and_then(Template::request_options).unwrap_or(&DEFAULT)
-    }
-
-    /// Stores the settings in the template of the path, the statement or the command's first word.
-    pub fn set_options(&mut self, options: RequestOptions) {
-        let Request { get, put, post, patch, delete, redis, sql, mysql, .. } = self;
-        let templates = [get, put, post, patch, delete, sql, mysql].into_iter().flatten();
-        if let Some(template) = templates.chain(redis.as_mut().map(Words::first_mut)).next() {
-            template.set_request_options(options);
-        }
-    }
-
     /// Returns all statuses in `none`.
     pub fn none_statuses(&self) -> impl Iterator<Item = u16> {
-        self.none.into_iter().chain(self.options().extra_none.statuses.iter().copied())
+        self.none.into_iter().chain(self.options.extra_none.statuses.iter().copied())
     }
 
     /// Returns whether the request selects a part of the response as its value.
@@ -199,7 +181,7 @@ impl Request {
             }
         }
         let RequestOptions { ok_texts, refused_texts, extra_none: more_none, unknown_outcome: unknown, .. } =
-            self.options();
+            &self.options;
         let text_lists = [ok_texts, refused_texts, &unknown.texts, &more_none.texts];
         if text_lists.into_iter().flatten().chain(&self.unavailable).any(String::is_empty) {
             return Err("an empty string would match every error and response; list the words to look for".into());

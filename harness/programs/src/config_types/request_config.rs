@@ -14,7 +14,7 @@ use crate::config_types::string_or_list::{self, StringOrList};
 use crate::config_types::template::{RequestContext, Template};
 use crate::config_types::words::Words;
 
-/// The settings of a request that are not public fields of [`Request`].
+/// The texts that classify the response to a [`Request`], and its login.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RequestOptions {
     /// The strings in `ok`.
@@ -109,7 +109,7 @@ with_optional_keys! {
 impl<'de> Deserialize<'de> for Request {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Request, D::Error> {
         let mut config = RequestConfig::deserialize(deserializer)?;
-        let mut request = Request {
+        let request = Request {
             get: config.get,
             put: config.put,
             post: config.post,
@@ -129,14 +129,14 @@ impl<'de> Deserialize<'de> for Request {
             refused: config.refused.statuses,
             value: config.value,
             base64: config.base64,
+            options: RequestOptions {
+                ok_texts: config.ok.texts,
+                refused_texts: config.refused.texts,
+                extra_none: config.none,
+                unknown_outcome: config.unknown,
+                login: Login { user: config.user, password: config.password, database: config.database },
+            },
         };
-        request.set_options(RequestOptions {
-            ok_texts: config.ok.texts,
-            refused_texts: config.refused.texts,
-            extra_none: config.none,
-            unknown_outcome: config.unknown,
-            login: Login { user: config.user, password: config.password, database: config.database },
-        });
         request.validate().map_err(Error::custom)?;
         Ok(request)
     }
@@ -144,7 +144,7 @@ impl<'de> Deserialize<'de> for Request {
 
 impl Serialize for Request {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (request, options) = (self.clone(), self.options().clone());
+        let (request, options) = (self.clone(), self.options.clone());
         let config = RequestConfig {
             get: request.get,
             put: request.put,

@@ -12,7 +12,6 @@ use netsplit_core::suggestions::did_you_mean;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::config_types::placeholders::{self, Segment, TripleBraces};
-use crate::config_types::request_config::RequestOptions;
 
 /// The context in which a template is used. The context determines which placeholders are valid.
 pub trait TemplateContext {
@@ -72,8 +71,6 @@ impl TemplateContext for RequestContext {
 pub struct Template<P> {
     text: String,
     context: PhantomData<P>,
-    /// The additional settings of a request, if this template is the request's path, command or statement.
-    request_options: Option<Box<RequestOptions>>,
 }
 
 /// The placeholder suffix that encodes the value as base64.
@@ -110,7 +107,7 @@ impl<P: TemplateContext> Template<P> {
     }
 
     fn unchecked(text: String) -> Template<P> {
-        Template { text, context: PhantomData, request_options: None }
+        Template { text, context: PhantomData }
     }
 
     /// Parses a template. Returns an error that names the first placeholder that is not valid in this context.
@@ -162,16 +159,6 @@ impl<P: TemplateContext> Template<P> {
             },
         });
         pieces.collect()
-    }
-}
-
-impl Template<RequestContext> {
-    pub(super) fn request_options(&self) -> Option<&RequestOptions> {
-        self.request_options.as_deref()
-    }
-
-    pub(super) fn set_request_options(&mut self, options: RequestOptions) {
-        self.request_options = (options != RequestOptions::default()).then(|| Box::new(options));
     }
 }
 

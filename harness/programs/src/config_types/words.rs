@@ -14,11 +14,6 @@ use crate::config_types::template::{Template, TemplateContext};
 pub struct Words<P>(Vec<Template<P>>);
 
 impl<P> Words<P> {
-    /// Returns the first word.
-    pub fn first_mut(&mut self) -> &mut Template<P> {
-        &mut self.0[0]
-    }
-
     /// Applies `transform` to each word.
     #[must_use]
     pub fn map(self, transform: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {

@@ -28,7 +28,7 @@ impl Layout for ProgramCluster {
     }
 
     fn unlisted_nemeses(&self) -> &'static [Nemesis] {
-        if self.application.api.is_some() { &drills::NEMESES } else { &[] }
+        if self.application.api.is_some() { drills::NEMESES } else { &[] }
     }
 
     fn for_variant(&self, system: &str) -> Arc<dyn Deployment> {

@@ -120,7 +120,7 @@ impl Judge for ProgramCluster {
     }
 
     fn latency_advice(&self, plan: &Plan) -> Option<String> {
-        let slowest_ms = plan.latencies.iter().filter(|link| link.b != CLIENTS).map(|link| link.ms).max()?;
+        let slowest_ms = plan.latencies.iter().filter(|link| link.b != CLIENTS).map(|link| link.ms.max()).max()?;
         if slowest_ms == 0 || !self.is_application() {
             return None;
         }

@@ -1,6 +1,7 @@
 //! Rust nodes whose Redis is a real `redis-server`.
 
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 
 use netsplit_core::capsule::{ProgramDigests, Storage};
@@ -18,7 +19,7 @@ use netsplit_core::shrink::Shrinker;
 use netsplit_core::simulate::{Mode, Simulator, UnfinishedRun};
 
 use crate::diagnosis::sources::{ProgramSources, history_checks};
-use crate::{project, simulate};
+use crate::{project, redis_server, simulate};
 
 /// Runs and judges like a config, and is otherwise like any Rust nodes.
 pub(super) struct RealRedis;
@@ -47,6 +48,11 @@ impl Judge for RealRedis {
 }
 
 impl Storage for RealRedis {
+    fn redis_version(&self) -> Option<String> {
+        static VERSION: OnceLock<Option<String>> = OnceLock::new();
+        VERSION.get_or_init(|| redis_server::installed_version().ok()).clone()
+    }
+
     fn file_digests(&self, files_read: &[PathBuf]) -> ProgramDigests {
         project::file_digests(None, files_read)
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::action_record::is_response;
-use netsplit_core::recording::{Exit, NodeFailure, Recording, log};
+use netsplit_core::recording::{Exit, NodeFailure, Recording};
 
 use crate::config_types::ProgramConfig;
 use crate::config_types::application::service::RestartPolicy;
@@ -68,8 +68,8 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
                         .affecting(host, &recording.record)
                         .may_have_lost_dependency(host, exited_at)
         };
-        let last_lines = log::parse_lines(&recording.log)
-            .filter(|line| line.host == host && line.time.abs_diff(exited_at) <= EXIT_WINDOW);
+        let last_lines =
+            recording.log.host_lines().filter(|line| line.host == host && line.time.abs_diff(exited_at) <= EXIT_WINDOW);
         if !crashes.iter().any(|crash| crash.node == *host)
             && !disturbances.may_see_storage_failure(host, exited_at)
             && had_started()

@@ -73,7 +73,7 @@ pub(super) struct StoppedServices {
 pub(super) fn find_stopped_services(case: &Case, recording: &Recording) -> StoppedServices {
     let disturbances = Disturbances::from_run(case, recording);
     let mut stopped = StoppedServices::default();
-    for node in recording.contents.annotations.stopped_services.iter().filter(|node| !may_exit(case, node)) {
+    for node in recording.annotations.stopped_services.iter().filter(|node| !may_exit(case, node)) {
         let Some(exit) = recording.exits.iter().rfind(|exit| exit.host == *node) else { continue };
         let at = Duration::from_millis(exit.at_ms);
         let status = recording.statuses.get(node).and_then(|statuses| statuses.last()).map(|(_, status)| *status);

@@ -21,14 +21,14 @@ use crate::diagnosis::checks::describe::code;
 
 /// Returns a finding that hides all others, if the nodes could not communicate as they would in a real deployment.
 pub(super) fn find_lost_communication(recording: &Recording) -> Option<Detection> {
-    let mut gaps = recording.contents.annotations.gaps.iter();
+    let mut gaps = recording.annotations.gaps.iter();
     let gap = gaps.find(|gap| matches!(gap.kind, GapKind::DroppedMulticast | GapKind::UnsharedFile))?;
     Some(undecided(SETUP_CHECKER, describe(gap)))
 }
 
 /// Returns a doubt if a power loss was milder than it could have been.
 pub(super) fn find_weakened_fault(recording: &Recording) -> Option<Detection> {
-    let mut gaps = recording.contents.annotations.gaps.iter();
+    let mut gaps = recording.annotations.gaps.iter();
     let gap = gaps.find(|gap| matches!(gap.kind, GapKind::UntrackedMapping | GapKind::DurableSharedEntry))?;
     Some(Detection::Doubt(describe(gap)))
 }
@@ -39,7 +39,7 @@ pub(super) fn explain_failed_request(
     recording: &Recording,
     period: &RangeInclusive<Duration>,
 ) -> Option<Detection> {
-    let mut gaps = recording.contents.annotations.gaps.iter();
+    let mut gaps = recording.annotations.gaps.iter();
     let outside_host = gaps.find(|gap| gap.kind == GapKind::OutsideHost && period.contains(&gap.at));
     let reason = outside_host.map(describe).or_else(|| describe_ignored_setting(case))?;
     Some(undecided(unanswered::CHECKER_NAME, format!("a request got a server error without any fault, but {reason}")))

@@ -18,7 +18,7 @@ pub const PAGING_ADVICE: &str = "Read all pages with `{offset}`, `{page0}` or `{
 
 /// Returns one description for each guess of a run, without the final period.
 pub fn describe_all(recording: &Recording) -> Vec<String> {
-    recording.contents.annotations.guesses.iter().map(describe).collect()
+    recording.annotations.guesses.iter().map(describe).collect()
 }
 
 fn describe(Guess { subject, assumption, .. }: &Guess) -> String {

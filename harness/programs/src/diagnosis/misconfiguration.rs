@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::Recording;
 use netsplit_core::recording::error_kinds::ErrorKind;
-use netsplit_core::recording::{Recording, log};
+use netsplit_core::recording::log::Log;
 use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::CLIENTS;
 use netsplit_runtime::net::message_log::MessageEvent;
@@ -87,9 +88,9 @@ pub(super) fn find_oversized_response(
 
 /// Returns a sentence about the most frequently logged error, to append to a reason. Returns an empty string if no
 /// error was logged. The error may be unrelated.
-pub(super) fn most_frequent_log_error(run_log: &str) -> String {
+pub(super) fn most_frequent_log_error(run_log: &Log) -> String {
     let mut error_counts = BTreeMap::new();
-    for line in log::parse_lines(run_log) {
+    for line in run_log.host_lines() {
         // Remove digits, because timestamps and addresses differ between otherwise identical lines.
         let normalized_line = line.text.to_lowercase().replace(|c: char| c.is_ascii_digit(), "");
         // A keyword inside a name, such as `add_error_column` or `web/errors.py`, reports nothing.
@@ -270,13 +271,18 @@ impl RunAnalysis<'_> {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_core::recording::log::{Log, LogLine};
+
     use super::most_frequent_log_error;
 
     #[test]
     fn reports_a_missing_program_without_calling_it_the_cause() {
-        let log = "0.005s n1 INFO can't set maximum open files\n\
-                   0.005s operator1 INFO sh: 6: cli: not found\n\
-                   1.005s operator1 INFO sh: 6: cli: not found";
+        let line_at = |ms, host, text| LogLine { time: std::time::Duration::from_millis(ms), host, text };
+        let log = &Log::from_iter([
+            line_at(5, "n1", "can't set maximum open files"),
+            line_at(5, "operator1", "sh: 6: cli: not found"),
+            line_at(1005, "operator1", "sh: 6: cli: not found"),
+        ]);
         let message = most_frequent_log_error(log);
         assert!(
             message.ends_with("operator1 logged: sh: 6: cli: not found") && !message.contains("cause"),

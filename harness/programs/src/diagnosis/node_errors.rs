@@ -3,7 +3,8 @@
 
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_core::judge::CheckerResult;
-use netsplit_core::recording::{NodeFailure, format_timestamp, log};
+use netsplit_core::recording::log::Log;
+use netsplit_core::recording::{NodeFailure, format_timestamp};
 use netsplit_core::text::format_count;
 
 use crate::diagnosis::records::node_errors::CRASH_ERROR_KIND;
@@ -26,7 +27,7 @@ const ERROR_SEARCH_LINES: usize = 80;
 const MAX_LINE_CHARS: usize = 300;
 
 /// Returns an invalid verdict with one piece of evidence per kind of error, or `None` if `errors` is empty.
-pub(super) fn to_checker_result(errors: &[NodeFailure], run_log: &str) -> Option<CheckerResult> {
+pub(super) fn to_checker_result(errors: &[NodeFailure], run_log: &Log) -> Option<CheckerResult> {
     let mut evidence: Vec<Evidence> = Vec::new();
     for error in errors {
         if evidence.iter().all(|earlier| earlier.anomaly != error.kind) {
@@ -37,14 +38,15 @@ pub(super) fn to_checker_result(errors: &[NodeFailure], run_log: &str) -> Option
     (!evidence.is_empty()).then(|| CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(evidence) })
 }
 
-fn build_evidence(error: &NodeFailure, other_node_count: usize, run_log: &str) -> Evidence {
+fn build_evidence(error: &NodeFailure, other_node_count: usize, run_log: &Log) -> Evidence {
     let NodeFailure { at: time, node, kind, text } = error;
     let mut steps = vec![format!("This happened on {node} at {}.", format_timestamp(*time))];
     if other_node_count > 0 {
         steps.push(format!("The same happened on {}.", format_count(other_node_count, "other node")));
     }
     let log_cutoff_time = *time + LOG_DELAY;
-    let log_lines: Vec<&str> = log::parse_lines(run_log)
+    let log_lines: Vec<&str> = run_log
+        .host_lines()
         .filter(|line| line.host == node && line.time <= log_cutoff_time)
         .map(|line| line.text)
         .collect();

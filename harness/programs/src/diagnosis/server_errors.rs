@@ -11,8 +11,9 @@ use netsplit_checker::{Event, Evidence, Kind, Operation, Verdict};
 use netsplit_core::judge::precedence::Detection;
 use netsplit_core::judge::{CheckerResult, unanswered};
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::Recording;
 use netsplit_core::recording::error_kinds::ErrorKind;
-use netsplit_core::recording::{Recording, log};
+use netsplit_core::recording::log::Log;
 use netsplit_core::text::format_count;
 use netsplit_core::untrusted::sanitize;
 use netsplit_runtime::system::Offer;
@@ -51,7 +52,7 @@ fn is_setup(event: Event<'_>) -> bool {
 }
 
 fn find_in_request_table<'r>(recording: &Recording, operations: &[Operation<'r>]) -> Vec<ServerError<'r>> {
-    if recording.contents.annotations.errors.is_empty() {
+    if recording.annotations.errors.is_empty() {
         return Vec::new();
     }
     let errors = operations.iter().filter_map(|operation| {
@@ -160,9 +161,8 @@ pub(super) fn check<'r>(
 }
 
 /// Returns a sentence, preceded by a period, with an error that a node logged during the request.
-fn find_logged_error(nodes: &[String], run_log: &str, start: Duration, end: Duration) -> Option<String> {
-    let lines: Vec<_> =
-        log::parse_lines(run_log).filter(|line| (start..=end + LOG_DELAY).contains(&line.time)).collect();
+fn find_logged_error(nodes: &[String], run_log: &Log, start: Duration, end: Duration) -> Option<String> {
+    let lines: Vec<_> = run_log.host_lines().filter(|line| (start..=end + LOG_DELAY).contains(&line.time)).collect();
     let exception = nodes.iter().find_map(|node| {
         let own_lines: Vec<&str> = lines.iter().filter(|line| line.host == node).map(|line| line.text).collect();
         Some((node.as_str(), StackTrace::find_last(&own_lines)?.exception))

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_core::recording::log;
+use netsplit_core::recording::log::Log;
 
 /// A trace that is older than this belongs to an error that the program survived.
 const MAX_TRACE_AGE: Duration = Duration::from_secs(2);
@@ -53,16 +53,16 @@ struct TraceMatch<'l> {
 
 impl StackTrace {
     /// Returns the last trace that `node` printed shortly before it exited at `time`.
-    pub fn before_exit(run_log: &str, node: &str, time: Duration) -> Option<StackTrace> {
+    pub fn before_exit(run_log: &Log, node: &str, time: Duration) -> Option<StackTrace> {
         let window = time.saturating_sub(MAX_TRACE_AGE)..=time + LOG_DELAY;
-        let lines = log::parse_lines(run_log).filter(|line| line.host == node && window.contains(&line.time));
+        let lines = run_log.host_lines().filter(|line| line.host == node && window.contains(&line.time));
         StackTrace::find_last(&lines.map(|line| line.text).collect::<Vec<_>>())
     }
 
     /// Returns the traces that each node printed, whether or not it survived them. A node's latest trace comes first.
-    pub fn all(run_log: &str) -> Vec<StackTrace> {
+    pub fn all(run_log: &Log) -> Vec<StackTrace> {
         let mut outputs: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for line in log::parse_lines(run_log) {
+        for line in run_log.host_lines() {
             outputs.entry(line.host).or_default().push(line.text);
         }
 
@@ -207,6 +207,8 @@ pub(super) fn looks_like_error(line: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_core::recording::log::LogLine;
+
     use super::*;
 
     fn find_trace(output: &str) -> Option<StackTrace> {
@@ -261,7 +263,11 @@ mod tests {
         {
             assert_eq!(find_trace(output), None, "{output}");
         }
-        let log = format!("1.000s n1 INFO {PYTHON_HEADER}\n1.000s n1 INFO KeyError: 1\n");
+        let log = Log::from_iter([PYTHON_HEADER, "KeyError: 1"].map(|text| LogLine {
+            time: Duration::from_secs(1),
+            host: "n1",
+            text,
+        }));
         let trace_at = |seconds| StackTrace::before_exit(&log, "n1", Duration::from_secs(seconds));
         assert!(trace_at(1).is_some() && trace_at(9).is_none());
     }

@@ -26,7 +26,7 @@ use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
 use crate::diagnosis::records::node_errors;
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
-use crate::recording::log::with_host;
+use crate::recording::log_capture::with_host;
 use crate::stdio_protocol::{StdinWriter, StdioProtocol, StdioSession};
 
 /// The time that a node has to complete initialization.

@@ -127,9 +127,9 @@ impl NodeKind for &ProgramCluster {
 
     fn generate_outer_phases(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Option<OuterPhases> {
         if let Some(links) = self.whole_api(workload) {
-            let mut final_ops = (workload.finale)(&self.generate_scripts(workload, seed, shape));
-            final_ops.extend(links::whole_api::quiet_requests(links));
-            return Some(OuterPhases { setup: Vec::new(), final_ops, final_nodes: shape.nodes.clone() });
+            let final_ops = (workload.finale)(&self.generate_scripts(workload, seed, shape));
+            let quiet_phase = links::whole_api::quiet_requests(links);
+            return Some(OuterPhases { setup: Vec::new(), final_ops, quiet_phase, final_nodes: shape.nodes.clone() });
         }
         (workload.name == ACTIONS.name).then(|| actions::generate_phases(self, seed, shape))
     }

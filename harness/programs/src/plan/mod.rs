@@ -20,7 +20,7 @@ use netsplit_core::deployment::{Server, Timing};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::default_mix::ScenarioLoad;
 use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults, Planner, number_steps};
-use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, to_millis};
+use netsplit_core::plan::{BadConfig, CLIENTS, Config, Delay, Latency, to_millis};
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::APPLICATION;
 use netsplit_runtime::node::rng::labeled_rng;
@@ -111,7 +111,9 @@ impl Planner for ProgramCluster {
         for link in latencies {
             // The clients are always the second host of their links.
             let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { node_link_ms };
-            link.ms = fixed_ms.unwrap_or(link.ms);
+            if let Some(ms) = fixed_ms {
+                link.ms = Delay::Fixed(ms);
+            }
         }
     }
 

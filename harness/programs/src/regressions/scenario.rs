@@ -101,13 +101,14 @@ pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfi
     }
     delay_main_phase(&mut plan, fresh.start_ms);
     if plan.runs_actions() {
-        plan.finale.retain(|op| new.application.actions.contains_key(&op.f));
+        plan.retain_final_ops(|op| new.application.actions.contains_key(&op.f));
         let [before, after] = [&old.application, &new.application];
         if before.setup != after.setup || before.client_setup != after.client_setup {
             replace_setup(&mut plan, fresh.setup);
         }
         let scripted_ops = plan.scripts.iter_mut().flatten().map(|planned| &mut planned.op);
-        let ops = plan.setup.iter_mut().chain(scripted_ops).chain(&mut plan.finale).collect();
+        let ops =
+            plan.setup.iter_mut().chain(scripted_ops).chain(&mut plan.finale).chain(&mut plan.quiet_phase).collect();
         crate::application::actions::update_values(old, new, plan.seed, ops);
     }
     Case::from_plan(plan, registry)
@@ -121,7 +122,9 @@ fn planned_actions(plan: &Plan) -> impl Iterator<Item = PlannedAction> {
 fn adopt_nodes(plan: &mut Plan, fresh: &Plan) {
     let old_links = std::mem::replace(&mut plan.latencies, fresh.latencies.clone());
     for link in &mut plan.latencies {
-        link.ms = old_links.iter().find(|old| old.a == link.a && old.b == link.b).map_or(link.ms, |old| old.ms);
+        if let Some(old) = old_links.iter().find(|old| old.a == link.a && old.b == link.b) {
+            link.ms = old.ms.clone();
+        }
     }
     plan.nodes.clone_from(&fresh.nodes);
     plan.finale_nodes.retain(|node| fresh.nodes.contains(node));

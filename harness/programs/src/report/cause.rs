@@ -389,7 +389,7 @@ fn has_phrase(line: &log::LogLine<'_>, phrases: &[&str]) -> bool {
 
 /// Quotes the first log line between `from` and `to` that reports a new leader.
 fn find_leader_change(context: &ReportContext<'_>, from: Duration, to: Duration) -> Option<Fact> {
-    let mut lines = log::parse_lines(&context.recording.log).filter(|line| (from..=to).contains(&line.time));
+    let mut lines = context.recording.log.host_lines().filter(|line| (from..=to).contains(&line.time));
     let line = lines.find(|line| has_phrase(line, BECAME_LEADER_PHRASES) || has_phrase(line, LEADER_CHANGE_PHRASES))?;
     let text = quote(&log_format::format_line(context.case, line.text));
     Some((line.time, format!("{} logged a change of leader at {}: `{text}`.", line.host, format_timestamp(line.time))))
@@ -400,16 +400,16 @@ fn find_leader_change(context: &ReportContext<'_>, from: Duration, to: Duration)
 /// Only the logs of built-in servers are considered, because another program may use the same words to describe a peer.
 fn last_leader<'r>(context: &ReportContext<'r>, before: Duration) -> Option<(Duration, &'r str)> {
     context.case.program_config()?.built_in_server()?;
-    let elections = log::parse_lines(&context.recording.log)
-        .filter(|line| line.time < before && has_phrase(line, BECAME_LEADER_PHRASES));
+    let elections =
+        context.recording.log.host_lines().filter(|line| line.time < before && has_phrase(line, BECAME_LEADER_PHRASES));
     elections.last().map(|line| (line.time, line.host))
 }
 
 /// Quotes the first timeout or retry that `node` logged while `write` was in progress.
 fn retry_fact(context: &ReportContext<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
     let write_interval = write.invocation().time..=context.end_time(write);
-    let mut lines = log::parse_lines(&context.recording.log)
-        .filter(|line| line.host == node && write_interval.contains(&line.time));
+    let mut lines =
+        context.recording.log.host_lines().filter(|line| line.host == node && write_interval.contains(&line.time));
     let line = lines.find(|line| has_phrase(line, RETRY_PHRASES))?;
     let (text, at) = (quote(&log_format::format_line(context.case, line.text)), format_timestamp(line.time));
     Some((line.time, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))

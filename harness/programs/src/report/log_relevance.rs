@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
-use netsplit_core::recording::log;
+use netsplit_core::recording::log::Log;
 use netsplit_core::report::{LogEntry, Relevance};
 
 use super::log_format;
@@ -26,15 +26,15 @@ const MAX_REPEATS: usize = 3;
 /// Ranks and returns the lines of `log` whose timestamp satisfies `should_include`.
 pub(crate) fn ranked_lines<'l>(
     case: &Case,
-    log: &'l str,
+    log: &'l Log,
     should_include: impl Fn(Duration) -> bool,
 ) -> Vec<LogEntry<'l>> {
     let workload_start = case.main_phase().start;
-    let startup_lines = log::parse_lines(log).filter(|line| line.time < workload_start);
+    let startup_lines = log.host_lines().filter(|line| line.time < workload_start);
     let startup_patterns: BTreeSet<String> =
         startup_lines.map(|line| line_pattern(&log_format::format_line(case, line.text))).collect();
     let mut occurrences: BTreeMap<(&str, String), usize> = BTreeMap::new();
-    let entries = log::parse_lines(log).filter(|line| should_include(line.time)).map(|line| {
+    let entries = log.host_lines().filter(|line| should_include(line.time)).map(|line| {
         let text = log_format::format_line(case, line.text);
         let pattern = line_pattern(&text);
         let is_routine = startup_patterns.contains(&pattern);
@@ -67,6 +67,7 @@ fn has_word_with_prefix(prefixes: &[&str], text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use netsplit_core::plan::Config;
+    use netsplit_core::recording::log::LogLine;
     use netsplit_core::registry::Registry;
 
     use super::Relevance::{Leadership, Other, Problem, Routine};
@@ -90,8 +91,9 @@ mod tests {
             ("SELECT by the postmaster", Other),
             ("became leader at term 2", Leadership),
         ];
-        let startup_log = startup_lines.map(|text| format!("    0.001s n1  INFO {text}\n"));
-        let log = startup_log.concat() + &later_lines.map(|(text, _)| format!("   20.000s n1  INFO {text}\n")).concat();
+        let line_at = |ms, text| LogLine { time: Duration::from_millis(ms), host: "n1", text };
+        let startup_log = startup_lines.map(|text| line_at(1, text));
+        let log = startup_log.into_iter().chain(later_lines.map(|(text, _)| line_at(20_000, text))).collect();
         let entries = ranked_lines(&case, &log, |at| at > Duration::from_secs(1));
         assert_eq!(entries.iter().map(|entry| (&*entry.text, entry.relevance)).collect::<Vec<_>>(), later_lines);
     }

@@ -21,6 +21,7 @@ use std::time::Duration;
 
 use netsplit_checker::Evidence;
 use netsplit_core::plan::case::Case;
+use netsplit_core::recording::log::Log;
 use netsplit_core::report::context::ReportContext;
 use netsplit_core::report::formatting::capitalize;
 use netsplit_core::report::rendering::document::Section;
@@ -90,7 +91,7 @@ impl Narrator for ProgramCluster {
         ViolationTime::replay_flags(context.case, context.recording, context.results)
     }
 
-    fn log_entries<'l>(&self, case: &Case, log: &'l str, is_included: &dyn Fn(Duration) -> bool) -> Vec<LogEntry<'l>> {
+    fn log_entries<'l>(&self, case: &Case, log: &'l Log, is_included: &dyn Fn(Duration) -> bool) -> Vec<LogEntry<'l>> {
         log_relevance::ranked_lines(case, log, is_included)
     }
 

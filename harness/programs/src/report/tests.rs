@@ -9,6 +9,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
+use netsplit_core::recording::log::LogLine;
 use netsplit_core::registry::Registry;
 use netsplit_core::report::Report;
 use netsplit_core::report::context::ReportContext;
@@ -51,7 +52,7 @@ fn sample_run(server_name: &str, history: History, verdict: Verdict) -> Trial {
         simulated: Duration::from_millis(2500),
         ..check_run(&case, &recording)
     };
-    Trial { case, recording, results }
+    Trial::new(case, recording, results)
 }
 
 fn failed_run(history: History, evidence: Evidence) -> Trial {
@@ -77,7 +78,7 @@ fn stale_read_after_two_writes() -> Trial {
 fn reports_the_shared_database_for_nodes_without_direct_contact() {
     let config = Config { nemesis: "none".into(), time_limit: Duration::from_secs(1), ..Config::default() };
     let trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
-    let context = ReportContext::new(&Report::of_trial(&trial));
+    let context = ReportContext::of_trial(&trial);
     assert_eq!(
         cause::describe_data_flow(&context, "n1", "n2", Duration::ZERO, context.end).as_deref(),
         Some("n1 and n2 never contacted each other, but both had connections with redis.")
@@ -133,16 +134,16 @@ fn a_node_that_relied_on_an_unreachable_peer_responded_from_its_own_state() {
 #[test]
 fn the_cause_for_a_built_in_server_names_the_last_leader_and_a_timeout() {
     let mut sample = stale_read_after_two_writes();
-    let lines =
-        [("0.010", "n1", "a1 became leader"), ("0.050", "n2", "b2 became leader"), ("0.135", "n1", "timed out")];
-    sample.recording.log = lines.map(|(time, node, text)| format!("    {time}s {node}  INFO {text}\n")).concat();
+    let lines = [(10, "n1", "a1 became leader"), (50, "n2", "b2 became leader"), (135, "n1", "timed out")];
+    sample.recording.log =
+        lines.into_iter().map(|(ms, host, text)| LogLine { time: Duration::from_millis(ms), host, text }).collect();
     let cause = program_cause(&sample);
     assert!(cause.starts_with("n2 logged at 0.050 s that it had become the leader. "), "{cause}");
     assert!(cause.contains("n1 logged `timed out` at 0.135 s, while #2 was in progress."), "{cause}");
 }
 
 fn program_cause(sample: &Trial) -> String {
-    let steps = cause::steps(&ReportContext::new(&Report::of_trial(sample)));
+    let steps = cause::steps(&ReportContext::of_trial(sample));
     steps.into_iter().map(|step| step.text).collect::<Vec<_>>().join(" ")
 }
 
@@ -176,7 +177,7 @@ fn expected_line_does_not_attribute_a_guarantee_to_a_built_in_server() {
         ("etcd", "checked for linearizability."),
     ] {
         let summary =
-            Report::of_trial(&sample_run(server_name, stale_read_after_two_writes().recording.history, Verdict::VALID))
+            Report::new(&sample_run(server_name, stale_read_after_two_writes().recording.history, Verdict::VALID))
                 .summary();
         let (_, expected_line) = summary.iter().find(|(label, _)| *label == "Expected").unwrap();
         assert!(expected_line.ends_with(expected_suffix), "{expected_line}");

@@ -121,7 +121,7 @@ impl ResponseInterpreter<'_> {
     /// Looks up the response in the config. Texts take precedence over statuses, and cautious outcomes take precedence
     /// over `ok`.
     pub(crate) fn configured_class(&self, status: Option<u16>, text: &str) -> Option<ResponseClass> {
-        let (request, options) = (self.request, self.request.options());
+        let (request, options) = (self.request, &self.request.options);
         let none_statuses: Vec<u16> = request.none_statuses().collect();
         let mut listings: Vec<Listing<'_>> = vec![
             (ResponseClass::Unknown, &options.unknown_outcome.texts, &options.unknown_outcome.statuses),

@@ -42,7 +42,7 @@ pub(super) fn render(request: &Request, args: RequestArgs<'_>, values: &Values) 
         workload_values: args.to_values(),
         available: values.keys().cloned().collect(),
     });
-    let login = request.options().login.clone();
+    let login = request.options.login.clone();
     let template = match request.call() {
         ProtocolCall::Http(method, path) => {
             let keys = RequestKeys {
@@ -221,7 +221,7 @@ impl Connections {
         queries.push("COMMIT".to_owned());
         let port = self.port_for(first_request, redirect);
         let interpreters: Vec<_> = steps.iter().map(|step| self.interpreter(*step)).collect();
-        match self.client.sql(port, self.timeout, &first_request.options().login).run(node, dialect, &queries).await {
+        match self.client.sql(port, self.timeout, &first_request.options.login).run(node, dialect, &queries).await {
             Ok(results) => {
                 // The transaction has committed, so a step that reports a failure cannot make the whole transaction
                 // `fail`.

@@ -16,7 +16,7 @@ impl Secrets {
             return;
         }
         let hashes = UnmaskedHashes::new(digest::compute(recording), content_digest::line_hashes(recording));
-        recording.contents.annotations.unmasked_hashes = Some(hashes);
+        recording.annotations.unmasked_hashes = Some(hashes);
         recording.contents.mask_payloads(&recording.record.messages, |payload| self.mask_bytes(payload));
 
         // A new history is needed, because a changed history keeps its old values in memory.
@@ -32,14 +32,14 @@ impl Secrets {
         recording.history = masked_history;
 
         // The details of an error are looked up by its text in the history.
-        let annotations = &mut recording.contents.annotations;
+        let annotations = &mut recording.annotations;
         let errors = std::mem::take(&mut annotations.errors);
         annotations.errors = errors.into_iter().map(|(text, details)| (self.masked(&text), details)).collect();
 
         let guesses = std::mem::take(&mut annotations.guesses);
         annotations.guesses = guesses.into_iter().map(|guess| self.masked_guess(guess)).collect();
 
-        let mut texts = vec![&mut recording.log];
+        let mut texts = Vec::from_iter(recording.log.texts_mut());
         texts.extend(annotations.errors.values_mut().map(|details| &mut details.reason));
         texts.extend(annotations.program_output.iter_mut().map(|line| &mut line.text));
         texts.extend(annotations.checks.records.iter_mut().flat_map(texts_of_check));

@@ -112,7 +112,6 @@ const PYTHON: &str = "/usr/bin/python3";
 
 impl ProgramCluster {
     /// Returns the config of the built-in server `name`, if it is the same server as this one with different settings.
-    #[doc(hidden)]
     pub fn variant(&self, name: &str) -> Option<ProgramCluster> {
         let variant_config = self.built_in_server()?.variant(name)?.cluster();
         (variant_config.nodes == self.nodes && !self.real_time)
@@ -121,7 +120,6 @@ impl ProgramCluster {
 
     /// Returns the built-in server that this config describes. Returns `None` for a user's config file, regardless of
     /// its name.
-    #[doc(hidden)]
     pub fn built_in_server(&self) -> Option<&'static BuiltInServer> {
         let name = self.name.as_ref().filter(|_| self.file.is_none() && self.maelstrom.is_none())?;
         BUILT_IN_CLUSTERS.iter().find(|server| server.name == name)

@@ -86,7 +86,7 @@ pub(super) fn tidy_up(search: &mut Search<'_>) -> Result<(), SimulationError> {
         .and_then(|evidence| find_violation(&search.trial.recording, &search.oracle.signature().checker, evidence))
         .is_some_and(|(record, _)| !record.is_assertion);
     if plan.runs_actions() && is_broken_rule {
-        plan.finale.clear();
+        plan.clear_final_ops();
         actions::remove_unused_client_setups(&mut plan);
     }
     let current_plan = search.plan().clone();

@@ -43,7 +43,7 @@ pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), SimulationEr
         suspect_faults(search, &minimal_plan).into_iter().map(|step| vec![step]).collect();
     // An anomaly that persists until the final reads usually needs a fault, so in that case try the empty schedule
     // last.
-    schedules.insert(if minimal_plan.finale.is_empty() { 0 } else { schedules.len() }, Vec::new());
+    schedules.insert(if minimal_plan.has_final_ops() { schedules.len() } else { 0 }, Vec::new());
     let candidates =
         schedules.iter().map(|schedule| shift_to_start(search, &with_schedule(&small_plan, schedule))).collect();
     accept_first_smaller(search, candidates).map(drop)
@@ -186,7 +186,7 @@ pub(super) fn try_nearest_operations(search: &mut Search<'_>) -> Result<(), Simu
 /// detect the anomaly in such a run.
 pub(super) fn thin_out_writes(search: &mut Search<'_>) -> Result<(), SimulationError> {
     while all_op_positions(search.plan()).len() > EXTRA_OP_COUNTS[2]
-        && !Neighborhood::new(search).pinned_plan.finale.is_empty()
+        && Neighborhood::new(search).pinned_plan.has_final_ops()
     {
         let plan = pin_to_recorded_times(search);
         let mut writes = all_op_positions(&plan);
@@ -253,8 +253,12 @@ impl Neighborhood {
             counterexample_ops.iter().map(|planned_op| planned_op.at_ms).max().filter(|_| has_no_final_read)
         {
             let length_ms = (last_op_ms + pinned_plan.deadline_ms).min(pinned_plan.length_ms);
-            pinned_plan =
-                Plan { finale: Vec::new(), quiet_ms: 0, ..truncate_plan(&pinned_plan, length_ms, search.workload()) };
+            pinned_plan = Plan {
+                finale: Vec::new(),
+                quiet_phase: Vec::new(),
+                quiet_ms: 0,
+                ..truncate_plan(&pinned_plan, length_ms, search.workload())
+            };
         }
         let counterexample_keys: BTreeSet<&str> =
             counterexample_ops.iter().flat_map(|planned_op| accessed_keys(&planned_op.op)).collect();

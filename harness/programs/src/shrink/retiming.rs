@@ -66,7 +66,7 @@ fn plan_with_copies(plan: &Plan, counterexample: &[&PlannedOp]) -> Option<Plan> 
         contended_appends.extend(appends.map(|step| (writer_index, &step[1])));
     }
     let unused_value = micro_ops.iter().filter_map(|step| step[2].as_u64()).max()?.checked_add(1)?;
-    let one_way_latency_ms = plan.latencies.iter().filter(|link| link.b == CLIENTS).map(|link| link.ms).max()?;
+    let one_way_latency_ms = plan.latencies.iter().filter(|link| link.b == CLIENTS).map(|link| link.ms.max()).max()?;
     let round_trip_ms = 2 * one_way_latency_ms + plan.tick_ms;
     let txn_span_ms = (max_txn_length + 1) * round_trip_ms;
     let (rng, mut scripts) = (&mut labeled_rng(plan.seed, "retimed"), vec![Script::new(); counterexample.len() + 1]);
@@ -92,7 +92,15 @@ fn plan_with_copies(plan: &Plan, counterexample: &[&PlannedOp]) -> Option<Plan> 
         }
     }
     let length_ms = plan.start_ms + 3 * txn_span_ms * COPY_COUNT;
-    Some(Plan { scripts, length_ms, schedule: Vec::new(), finale: Vec::new(), quiet_ms: 0, ..plan.clone() })
+    Some(Plan {
+        scripts,
+        length_ms,
+        schedule: Vec::new(),
+        finale: Vec::new(),
+        quiet_phase: Vec::new(),
+        quiet_ms: 0,
+        ..plan.clone()
+    })
 }
 
 #[cfg(test)]

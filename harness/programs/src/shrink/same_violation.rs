@@ -114,7 +114,8 @@ fn control_plan(trial: &Trial) -> Plan {
     let acknowledgments = trial.recording.history.events().filter(|event| event.kind == Kind::Ok);
     let numbers: BTreeSet<u32> =
         acknowledgments.filter_map(ActionRecord::from_event).map(|record| record.number).collect();
-    let mut plan = Plan { schedule: Vec::new(), finale: Vec::new(), ..trial.case.plan.clone() };
+    let mut plan =
+        Plan { schedule: Vec::new(), finale: Vec::new(), quiet_phase: Vec::new(), ..trial.case.plan.clone() };
     for script in &mut plan.scripts {
         script.retain(|planned| {
             PlannedAction::from_op(&planned.op).is_none_or(|action| numbers.contains(&action.number))

@@ -42,7 +42,8 @@ impl LeaderTracker {
     pub(super) async fn poll_for_leader(self, case: Case, net: Net) {
         let (start_time, node_kind) = (Instant::now(), case.node_kind());
         let instant_at = |ms: u64| start_time + Duration::from_millis(ms);
-        let query_timeout_ms = 8 * case.latencies.iter().map(|link| link.ms).max().unwrap_or(0) + POLL_INTERVAL_MS;
+        let query_timeout_ms =
+            8 * case.latencies.iter().map(|link| link.ms.max()).max().unwrap_or(0) + POLL_INTERVAL_MS;
         let nodes: Vec<Arc<str>> = case.client_facing_nodes().into_iter().map(Arc::from).collect();
         let query_leader = |node| {
             Some(node_kind.server()?.query_leader(&net, &case.nodes, node, Duration::from_millis(query_timeout_ms)))

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
-use netsplit_core::recording::{EarlyEnd, EarlyTermination, Recording, log};
+use netsplit_core::recording::{EarlyEnd, EarlyTermination, Recording, log_capture};
 use netsplit_core::simulate::main_loop::Driver;
 use netsplit_core::simulate::{ProgramError, RunState, UnfinishedRun, on_run_thread};
 use turmoil::Sim;
@@ -83,7 +83,7 @@ pub(crate) fn record(case: &Case, purpose: Purpose, options: &DebugOptions, canc
             secrets.mask_recording(&mut recording);
             Ok(recording)
         }
-        Err(error) => Err(mask_failure(&secrets, error, state.log.take())),
+        Err(error) => Err(mask_failure(&secrets, error, state.log.take().to_string())),
     };
 
     RunOutcome { result, observations, debug_output: run.inspector.into_output() }
@@ -153,7 +153,7 @@ impl Driver for ProgramRun<'_> {
 
     fn after_step(&mut self, now: Duration, is_last: bool) -> Result<(), String> {
         if let Some(programs) = &self.programs {
-            log::set_time_between_steps(now);
+            log_capture::set_time_between_steps(now);
             let counted = self.state.history.inspect(|history| self.oversized_results.count_new_events(history));
             if let Err((node, limit)) = counted {
                 programs.fail_on_limit(&node, limit);
@@ -199,7 +199,7 @@ fn take_recording(
     let mut checks = take_checks(case.main_phase().end);
     redis_keys::accept_used_keys(&mut checks, case, &recording.record, &recording.contents);
 
-    let annotations = &mut recording.contents.annotations;
+    let annotations = &mut recording.annotations;
     annotations.checks = checks;
     annotations.guesses = take_guesses();
     annotations.crashes = crashes;

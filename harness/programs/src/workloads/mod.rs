@@ -265,7 +265,6 @@ mod tests {
     #[test]
     fn an_unknown_name_does_not_fall_back_to_another_workload() {
         let cluster = parse(ALL_TABLES).unwrap();
-        let cluster = cluster;
         assert!(cluster.definition("bank").is_none() && cluster.request_table("bank").is_none());
         assert!(WorkloadDefinition::by_name("bank").is_err());
     }

@@ -53,7 +53,7 @@ impl RequestTable for Transactions {
         validate_value_placeholder(request, intent == RequestPurpose::Write)?;
         validate_key_placeholder(request, &self.requests())?;
         let Some((dialect, statement)) = request.statement() else { return Ok(()) };
-        let options = request.options();
+        let options = &request.options;
         reject_if(
             leading_keywords(statement.as_str(), dialect)
                 .iter()
@@ -66,7 +66,7 @@ impl RequestTable for Transactions {
         )?;
         reject_if(
             self.requests().iter().any(|other_request| {
-                other_request.port != request.port || other_request.options().login != options.login
+                other_request.port != request.port || other_request.options.login != options.login
             }),
             "a transaction uses one connection; give both requests the same `port`, `user`, `password` and `database`",
         )

@@ -8,7 +8,7 @@ use axum::http::HeaderName;
 
 use super::visit_request_tables;
 use crate::application::actions::shared_value_names;
-use crate::config_types::{Login, ProgramCluster, ProtocolCall, Request, RequestContext, RequestOptions, Template};
+use crate::config_types::{Login, ProgramCluster, ProtocolCall, Request, RequestContext, Template};
 use crate::requests::outcome::RequestPurpose::{self, Cas, Read, Ready};
 
 /// A validation error in one request of the config file.
@@ -48,8 +48,7 @@ pub(crate) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login
     let mut has_non_http_request = false;
     visit_requests(cluster, |_, _, request| {
         if !matches!(request.call(), ProtocolCall::Http(..)) {
-            let options = request.options().clone();
-            request.set_options(RequestOptions { login: options.login.with_defaults(defaults), ..options });
+            request.options.login = request.options.login.clone().with_defaults(defaults);
             has_non_http_request = true;
         }
     });
@@ -123,7 +122,7 @@ fn script_omits_result(script: &str) -> bool {
 
 /// Checks that the request's placeholders and config keys make sense for its intent.
 fn validate_config_keys(request: &Request, intent: RequestPurpose) -> Result<(), String> {
-    let options = request.options();
+    let options = &request.options;
     reject_if(
         intent == Cas && !request.uses_placeholder("old"),
         "a compare-and-set must send `{old}`, the expected value",
@@ -147,7 +146,7 @@ fn validate_config_keys(request: &Request, intent: RequestPurpose) -> Result<(),
 
 /// Checks that the request uses only the options that its protocol supports.
 fn validate_protocol(request: &Request, intent: RequestPurpose) -> Result<(), String> {
-    let options = request.options();
+    let options = &request.options;
     if let ProtocolCall::Http(..) = request.call() {
         let mut header_names = BTreeSet::new();
         for name in request.headers.keys() {

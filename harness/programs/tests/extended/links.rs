@@ -2,14 +2,14 @@
 
 use std::process::Command;
 
+use netsplit_core::capsule::digest;
+use netsplit_core::judge::{Overall, check_run};
+use netsplit_core::simulate::run;
 use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Schedule, Skew};
 use netsplit_processes::Engine;
 use serde_json::json;
 
 use super::{PYTHON, STORE_COMMAND, build_case, fault_step, require_program, store_case};
-use netsplit_core::capsule::digest;
-use netsplit_core::judge::{Overall, check_run};
-use netsplit_core::simulate::{log, run};
 
 /// The environment variable that marks the child process of the cross-process test.
 const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
@@ -87,8 +87,7 @@ fn throttled_link_delivers_slowly_and_flushes_when_healed() {
     let config = json!({ "command": STORE_COMMAND, "node": { "n2": bulk_transfer_node, "n3": bulk_transfer_node } });
     let recording = run(&build_case(3, vec![throttle], &config)).unwrap();
     for (text, earliest_ms) in [("the first bytes", 1700), ("all of the stream", 2500), ("all datagrams", 2500)] {
-        let logged_ms =
-            log::parse_lines(&recording.log).find(|line| line.text == text).map(|line| line.time.as_millis());
+        let logged_ms = recording.log.host_lines().find(|line| line.text == text).map(|line| line.time.as_millis());
         assert!(
             logged_ms.is_some_and(|logged_ms| (earliest_ms..earliest_ms + 100).contains(&logged_ms)),
             "{text}: {logged_ms:?} ms"

@@ -16,7 +16,7 @@ use std::time::Duration;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::{Recording, SimulationError, log, run};
+use netsplit_core::simulate::{Recording, SimulationError, run};
 use netsplit_nemesis::{Fault, Schedule, Step};
 use netsplit_programs::config_types::ProgramCluster;
 use netsplit_systems as _;
@@ -61,8 +61,7 @@ const PYTHON: &str = "/usr/bin/python3";
 
 /// Returns the nodes' log lines, each prefixed with its host.
 fn node_logs(recording: &Recording) -> String {
-    let lines: Vec<String> =
-        log::parse_lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
+    let lines: Vec<String> = recording.log.host_lines().map(|line| format!("{}: {}\n", line.host, line.text)).collect();
     lines.concat()
 }
 

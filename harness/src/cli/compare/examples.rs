@@ -6,7 +6,6 @@ use netsplit_compare::experiment::example::{Example, dir_name};
 use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
 use netsplit_compare::table::{Occurrence, Profile};
-use netsplit_core::capsule;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::untrusted::shell_quote;
 use serde_json::json;
@@ -88,11 +87,7 @@ pub(super) fn write_all(shrunk_anomalies: &[ShrunkAnomaly<'_>], out_dir: &Path) 
 
 /// Writes the run of an example to `dir`, and returns the command that shows the anomaly.
 fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String> {
-    trial.case.deployment.approve_replays();
-    trial
-        .files(dir, None, None)
-        .and_then(|files| capsule::write_run_dir(dir, &files))
-        .map_err(|error| write_error(dir, &error))?;
+    trial.write(dir).map_err(|error| write_error(dir, &error))?;
 
     Ok(Launcher::for_system(trial.case.system.name)
         .command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))))

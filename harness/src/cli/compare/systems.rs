@@ -15,6 +15,7 @@ use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 
 use super::Arguments;
+use crate::cli::arguments::starts_with_parameter;
 use crate::cli::config::{find_server, resolve_registry};
 use crate::cli::programs::with_observed_timeouts;
 use crate::cli::{CliError, Result, ignored_flags};
@@ -153,7 +154,7 @@ fn split_lists<'a>(lists: Vec<Source<'a>>, registry: &Registry) -> Result<Vec<So
         }
 
         for name in names {
-            let is_parameter = SystemName::parse(&name).base.contains('=') && !dir.join(&name).exists();
+            let is_parameter = starts_with_parameter(&name) && !dir.join(&name).exists();
             if let Some(Source { name: previous, .. }) = sources.last_mut().filter(|_| is_parameter) {
                 *previous = format!("{previous} {name}");
                 continue;
@@ -171,10 +172,10 @@ fn split_lists<'a>(lists: Vec<Source<'a>>, registry: &Registry) -> Result<Vec<So
 /// be both a value and a system.
 fn is_value(text: &str, previous: &str, registry: &Registry) -> bool {
     let Some((assignment, _)) = previous.rsplit_once('=') else { return false };
-    let word = SystemName::parse(text).base;
+    let [word, system] = [text, previous].map(|name| SystemName::parse(name).base);
     let parameter = assignment.rsplit(':').next().unwrap_or_default();
 
-    let fits = registry.system(&format!("{}:{parameter}={word}", SystemName::parse(previous).base)).is_ok();
+    let fits = registry.system(&format!("{system}:{parameter}={word}")).is_ok();
     let is_system = registry.system(word).is_ok() || find_server(word, registry).is_some();
     !word.contains('=') && (fits || !is_system)
 }

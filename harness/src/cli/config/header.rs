@@ -21,7 +21,7 @@ impl PlanSource {
 
         let size = if is_varied("--nodes") { String::new() } else { format_size(first_case) };
         let workload = &first_case.plan.workload;
-        let faults = first_case.nemesis.replace(',', "+");
+        let faults = first_case.nemeses_and_thresholds().replace(',', "+");
         let scenario = match (is_varied("--nodes"), is_varied("--workload"), is_varied("--nemesis")) {
             (true, true, _) => "size, workload and faults vary by seed".to_owned(),
             (true, ..) => format!("{workload} · size and faults vary by seed"),
@@ -70,7 +70,7 @@ impl PlanSource {
 
         let choices = [
             (self.has_varied_workload(), "--workload", config.workload),
-            (has_default_faults, "--nemesis", case.nemesis.replace(',', "+")),
+            (has_default_faults, "--nemesis", case.nemeses_and_thresholds().replace(',', "+")),
             (self.has_varied_nodes(), "--nodes", config.nodes.to_string()),
             (has_varied_duration, "--duration", format!("{}s", config.time_limit.as_secs())),
             (

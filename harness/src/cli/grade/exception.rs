@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use netsplit_core::recording::log::Log;
 use netsplit_programs::diagnosis::stack_trace::StackTrace;
 
 /// The starter's library, which calls the student's code.
@@ -18,7 +19,7 @@ pub(super) fn list_project_files(config: &Path) -> Vec<String> {
 }
 
 /// Describes the exception from the line of the project that raised most often.
-pub(super) fn describe(run_log: &str, project_files: &[String]) -> Option<String> {
+pub(super) fn describe(run_log: &Log, project_files: &[String]) -> Option<String> {
     let traces = StackTrace::all(run_log);
     let mut exceptions_by_line: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for trace in &traces {
@@ -54,11 +55,15 @@ fn find_file_name(frame: &str, name: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use netsplit_core::recording::log::LogLine;
+
     use super::*;
 
     fn describe_output(output: &str) -> Option<String> {
-        let log: Vec<String> = output.lines().map(|line| format!("    1.000s n1  INFO {line}")).collect();
-        describe(&log.join("\n"), &["cluster.py", "server.py", "stages.py", "app.js"].map(str::to_owned))
+        let log = output.lines().map(|text| LogLine { time: Duration::from_secs(1), host: "n1", text }).collect();
+        describe(&log, &["cluster.py", "server.py", "stages.py", "app.js"].map(str::to_owned))
     }
 
     fn python_trace(files: &[&str], exception: &str) -> String {

@@ -30,7 +30,7 @@ pub(super) fn print(result: &StageResult, trial: Option<&Trial>, config: &Path, 
     print_important(&format!("\nThe first failure, in the stage {stage}:"));
 
     if let Some(trial) = trial {
-        let report = Report::of_trial(trial);
+        let report = Report::new(trial);
         let mut summary = report.summary();
         // A paragraph needs fewer lines than the numbered steps.
         summary.retain(|(label, _)| *label != "Cause");

@@ -7,8 +7,9 @@ use std::path::Path;
 
 use netsplit_campaign::specification::cell::Cell;
 use netsplit_core::judge::Signature;
-use netsplit_core::pipeline::Frequency;
+use netsplit_core::pipeline::Contents;
 use netsplit_core::registry::Registry;
+use netsplit_core::report::Frequency;
 use netsplit_core::report::table::{Row, Table};
 use netsplit_core::shrink::with_experiments;
 use netsplit_core::text::format_count;
@@ -158,13 +159,15 @@ fn regenerate_counterexample(
     let [system, checker, anomaly] = ["system", "checker", "anomaly"].map(|column| row.text(column).to_owned());
     let trial = with_experiments(trial, &Signature { system, checker, anomaly }).map_err(CliError::internal)?;
     let parse_count = |column| row.text(column).parse().unwrap_or_default();
-    let frequency = Frequency { alike: parse_count("alike"), runs: parse_count("runs") };
+    let frequency = Frequency { alike: parse_count("alike"), runs: parse_count("runs"), command: None };
     let system = system_name::with_model(&trial.case.plan.system, trial.case.model);
     let cell = Cell::new(&system, row.text("workload"), row.text("nemesis"));
     let command = scope
         .run_params(&cell, 0)
         .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed.saturating_add(frequency.runs)));
-    trial.files_with_frequency(dir, frequency, &command).map_err(CliError::internal)
+    trial
+        .files(dir, Contents::ReportsWith(Frequency { command: Some(&command), ..frequency }))
+        .map_err(CliError::internal)
 }
 
 /// Measures the message counts of the smallest cluster size again, and returns the differences from the saved table.

@@ -72,7 +72,10 @@ fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<()> {
     let full_runs = result.runs.first.iter().chain(safer_config_failures).map(|(trial, _)| (trial, ""));
     for (trial, suffix) in full_runs.chain(result.smallest.iter().map(|shrunk| (&shrunk.trial, "-shrunk"))) {
         let dir = out_dir.join(RUNS_DIR).join(capsule::run_dir_name(&trial.case) + suffix);
-        trial.write(&dir, None).map_err(|error| write_error(&dir, &error))?;
+        trial
+            .write(&dir)
+            .and_then(|()| netsplit_core::capsule::update_latest_link(&dir))
+            .map_err(|error| write_error(&dir, &error))?;
         print_info(&format!("report  {}", dir.join("report.html").display()));
     }
     Ok(())

@@ -16,7 +16,8 @@ pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom, par
 use netsplit_core::plan::RedisKind;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::{ProgramError, redis_server};
+use netsplit_core::simulate::ProgramError;
+use netsplit_programs::redis_server;
 
 use super::{CliError, Result, print_info};
 

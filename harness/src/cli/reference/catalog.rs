@@ -100,7 +100,7 @@ fn the_page_is_current_and_has_every_model() {
     variants.sort_by_key(|system| system.name);
     variants.dedup_by_key(|system| system.name);
     let (bugs, trade_offs): (Vec<&System>, Vec<&System>) =
-        variants.into_iter().partition(|system| !is_trade_off(system.name));
+        variants.into_iter().partition(|system| !is_trade_off(system.base_name()));
     check_page(PAGE, |block| match block {
         "systems" => format!(
             "The standard faults are {}.\n\n{}",

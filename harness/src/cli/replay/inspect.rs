@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_core::capsule::{Capsule, LOG_FILE};
-use netsplit_core::judge::check_run;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
@@ -63,9 +62,9 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
     let exit_code = if let Some(stop_time) = options.stop_at.filter(|_| !was_completed_in_gdb) {
         report_stop(path, stop_time, &recording, &debug_output)?
     } else {
-        let trial = Trial { results: check_run(&case, &recording), case, recording };
+        let trial = Trial::check(case, recording);
         if let Some(out_dir) = &out_dir {
-            out_dir.write_run(&trial, capsule.redis_version.as_deref())?;
+            out_dir.write_run(&trial)?;
         }
         report_run(path, &capsule, &trial);
         debug_output.action_exit_code.unwrap_or(trial.results.overall.exit_code())
@@ -129,7 +128,7 @@ fn report_run(path: &Path, capsule: &Capsule, trial: &Trial) {
     print_important(&status.describe());
     match status {
         FailureStatus::Different { .. } | FailureStatus::Unidentified(_) | FailureStatus::New(_) => {
-            print_summary(trial, &trial.assess(), results.evidence().next().map(|(_, evidence)| evidence));
+            print_summary(trial, results.evidence().next().map(|(_, evidence)| evidence));
         }
         FailureStatus::Inconclusive => {
             if let Some(reason) = &results.vacuous {

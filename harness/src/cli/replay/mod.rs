@@ -22,9 +22,8 @@ use netsplit_core::recording::transcript::Difference;
 use netsplit_core::recording::{Recording, digest};
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
-use netsplit_core::simulate::redis_server;
 use netsplit_programs::config_types::{NO_REPLAY_REASON, ProgramConfig};
-use netsplit_programs::project;
+use netsplit_programs::{project, redis_server};
 use serde_json::json;
 
 pub(super) use self::other_revision::describe_revision;
@@ -156,9 +155,9 @@ fn print_run_and_verdict(path: &Path, capsule: &Capsule, trial: &Trial) {
 /// Prints the verdict and the digest, and returns the JSON document that has them.
 fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) -> serde_json::Value {
     let results = &trial.results;
-    let assessment = trial.assess();
+    let assessment = trial.assessment();
     print_run_and_verdict(path, capsule, trial);
-    print_info(&format!("checked  {}", netsplit_core::report::assessment_text::guarantees(&assessment)));
+    print_info(&format!("checked  {}", netsplit_core::report::assessment_text::guarantees(assessment)));
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     super::crashes::print_crashes(&trial.recording);
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::formats::{self, Format};
 use netsplit_core::capsule::{LOG_FILE, RUN_FILES};
 use netsplit_core::output_dir::{self, Claim};
-use netsplit_core::pipeline::Trial;
+use netsplit_core::pipeline::{Contents, Trial};
 use netsplit_core::recording::Recording;
 use netsplit_programs::diagnosis::debug_options::DebugOptions;
 
@@ -45,8 +45,8 @@ impl OutDir {
     }
 
     /// Writes the files of a complete run.
-    pub(super) fn write_run(&self, trial: &Trial, redis_version: Option<&str>) -> Result<()> {
-        let files = trial.files(&self.path, redis_version, None).map_err(|error| write_error(&self.path, &error))?;
+    pub(super) fn write_run(&self, trial: &Trial) -> Result<()> {
+        let files = trial.files(&self.path, Contents::Reports).map_err(|error| write_error(&self.path, &error))?;
         files.iter().try_for_each(|(name, bytes)| self.write_file(name, bytes))?;
         trial.case.deployment.approve_replays();
         Ok(())

@@ -23,13 +23,13 @@ pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Re
         let trial = Trial::run(case)?;
         print_variation(path, variation, &trial);
         if let Some(file) = &arguments.keep {
-            save(file, path, capsule, &trial)?;
+            save(file, path, &capsule, &trial)?;
         }
         return Ok(trial.results.overall.exit_code());
     }
     let recorded = capsule.clone();
     if let Some(file) = &arguments.keep {
-        capsule = save(file, path, capsule, &Trial::run(case.clone())?)?;
+        capsule = save(file, path, &capsule, &Trial::run(case.clone())?)?;
     }
     let run_count = AtomicUsize::new(0);
     let result = with_progress("running the regression test", |progress| {
@@ -78,7 +78,7 @@ pub(super) fn require_replaceable(file: &Path) -> Result<()> {
 }
 
 /// Saves the run to `file` as a regression test for the bug that the capsule at `source_path` was recorded for.
-fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> Result<Capsule> {
+fn save(file: &Path, source_path: &Path, capsule: &Capsule, trial: &Trial) -> Result<Capsule> {
     let saved = regressions::save(file, source_path, capsule, trial).map_err(|error| {
         CliError::usage(format!("cannot write {}: {error}; choose another path with --keep", file.display()))
     })?;

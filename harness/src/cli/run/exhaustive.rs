@@ -80,7 +80,12 @@ fn to_cli_error(error: SearchError) -> CliError {
 fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<AttemptResult<'s>, SearchError> {
     let trial = Trial::outline(search.plan(attempt)?)?;
     let verdict = exhaustive::verdict(&trial);
-    Ok(AttemptResult { attempt, verdict, stops_service: exhaustive::stops_service(&trial), assessment: trial.assess() })
+    Ok(AttemptResult {
+        attempt,
+        verdict,
+        stops_service: exhaustive::stops_service(&trial),
+        assessment: trial.assessment().clone(),
+    })
 }
 
 fn print_header(search: &Search, case: &Case) {

@@ -35,7 +35,7 @@ pub(in crate::cli) struct ProgramNotes {
 impl ProgramNotes {
     /// Collects the notes, and warns if missing Python bytecode slowed the run down.
     pub(super) fn collect(trial: &Trial, source: &PlanSource) -> ProgramNotes {
-        let Trial { case, recording, results } = trial;
+        let Trial { case, recording, results, .. } = trial;
         bytecode_hint::warn_about_missing_bytecode(&recording.files_read);
         let operations = recording.history.operations().unwrap_or_default();
 

@@ -5,18 +5,19 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
-use netsplit_core::capsule::OutputFiles;
 use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
+use netsplit_core::judge::availability::MainPhase;
 use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::{Overall, Results};
-use netsplit_core::optional_step;
-use netsplit_core::pipeline::{self, RunError, SavedTrial, Trial};
+use netsplit_core::pipeline::{self, Contents, Trial};
 use netsplit_core::plan::case::Case;
 use netsplit_core::report::Report;
+use netsplit_core::{capsule, optional_step, pause};
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
 use super::seed_error::{SeedError, handle_unfinished};
+use super::seed_output::format_node_logs;
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::{CliError, Result, write_error};
 
@@ -38,9 +39,11 @@ pub(in crate::cli) struct FinishedRun {
     pub(super) success_percent: usize,
     pub(in crate::cli) longest_pause: Duration,
     pub(in crate::cli) notes: ProgramNotes,
+    /// The log lines that are yet to be printed.
+    pub(super) log_lines: Vec<String>,
     /// The complete run, retained only if it is among the first runs with one of its findings. It is used for shrinking
     /// and for the summary.
-    pub(in crate::cli) failure: Option<(Trial, Assessment)>,
+    pub(in crate::cli) failure: Option<Trial>,
 }
 
 impl FinishedRun {
@@ -68,19 +71,21 @@ impl Batch<'_> {
 
     /// Runs one plan, and keeps the data for the summary.
     pub(super) fn run_case(&self, case: Case) -> Result<FinishedRun, SeedError> {
-        let SavedTrial { trial, assessment, success_percent, longest_pause, dir } =
-            pipeline::run(case, self).map_err(|error| match error {
-                RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
-                RunError::Report(dir, error) => SeedError::Fatal(write_error(&dir, &error).message),
-            })?;
+        let dir = self.out_dir.join(self.dir_name(&case));
+        let mut trial = pipeline::run(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
+        self.save(&mut trial, &dir).map_err(|error| SeedError::Fatal(write_error(&dir, &error).message))?;
+
+        let operations = trial.recording.history.operations().unwrap_or_default();
+        let main_phase = MainPhase::new(&trial.case, &operations);
+        let success_percent = main_phase.success_percent();
+        let longest_pause = pause::of_run(&trial.case, &trial.recording, &main_phase.operations);
 
         let has_failed = !trial.signatures().is_empty();
-        let name_anomaly =
-            || optional_step::attempt("naming the anomaly", || Report::of_trial(&trial).anomaly_name(&assessment))?;
+        let name_anomaly = || optional_step::attempt("naming the anomaly", || Report::new(&trial).anomaly_name())?;
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),
-            assessment: assessment.clone(),
+            assessment: trial.assessment().clone(),
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
@@ -88,29 +93,24 @@ impl Batch<'_> {
             success_percent,
             longest_pause,
             notes: ProgramNotes::collect(&trial, &self.source),
-            failure: has_failed.then_some((trial, assessment)),
+            log_lines: if self.print_log { format_node_logs(&trial) } else { Vec::new() },
+            failure: has_failed.then_some(trial),
         })
     }
-}
 
-impl pipeline::Command for Batch<'_> {
-    fn directory(&self, case: &Case) -> PathBuf {
-        self.out_dir.join(self.dir_name(case))
+    fn save(&self, trial: &mut Trial, dir: &Path) -> io::Result<()> {
+        let contents = if self.wants_reports(trial) { Contents::Reports } else { Contents::Data };
+        pipeline::save(trial, dir, contents, |files| {
+            keep_failing_run(dir, files)?;
+            capsule::write_run_dir(dir, files)?;
+            capsule::update_latest_link(dir)
+        })
     }
 
-    fn wants_reports(&self, case: &Case, results: &Results) -> bool {
+    fn wants_reports(&self, Trial { case, results, .. }: &Trial) -> bool {
         // The first seed always keeps its report, because the summary links to it if all runs are valid.
         let may_be_first = case.seed == self.seeds.start || !self.seeds.contains(&case.seed);
         let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || may_be_first || self.print_log;
         is_wanted || results.overall != Overall::Valid || case.is_nondeterministic()
-    }
-
-    fn redis_version(&self) -> Option<&str> {
-        self.redis_version.as_deref()
-    }
-
-    fn save(&self, trial: &Trial, dir: &Path, files: &OutputFiles) -> io::Result<()> {
-        keep_failing_run(dir, files)?;
-        trial.save(dir, files)
     }
 }

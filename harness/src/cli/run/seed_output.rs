@@ -1,18 +1,19 @@
 //! Prints the result of one seed.
 
 use netsplit_core::judge::{Overall, Signature, total_operations};
+use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, to_millis};
-use netsplit_core::recording::log;
 use netsplit_core::report::formatting::format_duration;
 use netsplit_core::report::{assessment_text, format_count};
 use netsplit_core::untrusted::sanitize;
+use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_programs::config_types::ProgramConfig;
 use serde_json::json;
 
 use super::FinishedRun;
-use crate::cli::output::{self, is_verbose, print_important, print_info, print_verbatim};
+use crate::cli::output::{self, is_verbose, print_important, print_info};
 use crate::cli::{name_anomaly, print_evidence};
 
 /// How much the output says about each run.
@@ -39,7 +40,7 @@ pub(super) fn print_run(run: &FinishedRun, layout: Layout) {
         results.evidence().map(|(checker, evidence)| json!({ "checker": checker, "evidence": evidence })).collect();
     let (case, signatures) = (&run.case, Signature::from_results(&run.case, results));
     let document = json!({
-        "system": case.system.name, "workload": case.workload.name, "nemesis": case.nemesis, "seed": case.seed,
+        "system": case.system.name, "workload": case.workload.name, "nemesis": case.nemeses_and_thresholds(), "seed": case.seed,
         "verdict": results.overall, "exit_code": results.overall.exit_code(),
         "guarantees": run.assessment.guarantees(), "assessment": run.assessment,
         "signatures": signatures.iter().map(ToString::to_string).collect::<Vec<_>>(), "findings": evidence,
@@ -53,14 +54,10 @@ pub(super) fn print_run(run: &FinishedRun, layout: Layout) {
     output::emit_json("run", &document);
 }
 
-/// Prints the log lines of the run's nodes.
-pub(super) fn print_node_logs(run: &FinishedRun) {
-    let text = std::fs::read_to_string(run.dir.join("log.txt")).unwrap_or_default();
-    for log::LogLine { time, host, text } in
-        log::parse_lines(&text).filter(|line| run.case.nodes.iter().any(|node| node == line.host))
-    {
-        print_verbatim(&format!("{:>9.3} s {host} {text}", time.as_secs_f64()));
-    }
+/// Returns the log lines of the run's nodes.
+pub(super) fn format_node_logs(trial: &Trial) -> Vec<String> {
+    let lines = trial.recording.log.host_lines().filter(|line| trial.case.nodes.iter().any(|node| node == line.host));
+    lines.map(|line| format!("{:>9.3} s {} {}", line.time.as_secs_f64(), line.host, line.text)).collect()
 }
 
 fn print_text(run: &FinishedRun, layout: Layout) {
@@ -103,11 +100,11 @@ fn print_text(run: &FinishedRun, layout: Layout) {
 
 /// Names the workload and the faults, as in `register · partition+crash`. The small thresholds count as one nemesis.
 pub(in crate::cli) fn format_scenario(case: &Case) -> String {
-    let thresholds = case.small_thresholds();
-    let is_threshold = |name| thresholds.iter().any(|threshold| threshold.nemesis.name == name);
-    let mut names: Vec<&str> =
-        case.nemesis.split(',').map(|name| if is_threshold(name) { THRESHOLDS.name } else { name }).collect();
-    names.dedup();
+    let mut names: Vec<&str> = case.nemesis.split(',').collect();
+    if !case.thresholds.is_empty() {
+        names.retain(|name| *name != NONE.name);
+        names.push(THRESHOLDS.name);
+    }
     format!("{} · {}", case.plan.workload, names.join("+"))
 }
 

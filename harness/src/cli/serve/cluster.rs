@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use netsplit_core::simulate::redis_server;
 use netsplit_core::text::format_count;
 use netsplit_core::variant::Variant;
+use netsplit_programs::redis_server;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::System;

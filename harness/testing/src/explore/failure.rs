@@ -56,7 +56,7 @@ impl TestFailure {
             f,
             "{} under {}, seed {}: {}",
             case.system.name,
-            case.nemesis.replace(',', "+"),
+            case.nemeses_and_thresholds().replace(',', "+"),
             case.seed,
             self.signature.anomaly
         )?;

@@ -35,7 +35,7 @@ use netsplit_core::recording::EarlyEnd;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::shrink::{Options, Size, check_rerun, search_limits, shrink_within, work};
+use netsplit_core::shrink::{Options, Size, check_rerun, search_limits, shrink, work};
 use netsplit_core::simulate::dependencies;
 use netsplit_core::untrusted::escape_for_terminal;
 use netsplit_nemesis::hooks::THRESHOLDS;
@@ -59,7 +59,7 @@ const REPEATED_SEED_COUNT: usize = 3;
 /// assert!(failure.folder.join("capsule.json").is_file());
 /// ```
 pub fn test(system: &'static System) -> Exploration {
-    let registry = with_programs(Registry::new(std::slice::from_ref(system)));
+    let registry = with_programs(&Registry::new(std::slice::from_ref(system)));
     let workload = registry.first_supported_workload(system).map(|workload| workload.name.to_owned());
     Exploration {
         config: Config { system: system.name.into(), workload: workload.unwrap_or_default(), ..Config::default() },
@@ -103,7 +103,7 @@ impl Exploration {
 
     /// Takes the nemeses, and the parameters of the system, from `registry`.
     pub fn registry(mut self, registry: Registry) -> Exploration {
-        let mut registry = with_programs(registry).with_only_system(self.registry.systems()[0]);
+        let mut registry = with_programs(&registry.with_only_system(self.registry.systems()[0]));
         self.search_registry = self.search_registry.map(|_| registry.clone());
         if let Ok(workload) = self.registry.workload(&self.config.workload) {
             registry = registry.with_only_workload(workload);
@@ -368,9 +368,9 @@ impl Exploration {
         let original_exits = exits::describe(&trial.recording.exits);
         let (budget, max_work) =
             search_limits(&trial.case, self.shrink_budget, Duration::from_secs(30), work::DEFAULT_WORK_LIMIT);
-        let options = Options { jobs: core_count(), budget, stop: &|| false, progress: &|_, _| () };
+        let options = Options { jobs: core_count(), budget, max_work, ..Options::default() };
         let original_size = Size::from_plan(&trial.case);
-        let failure = match shrink_within(trial.clone(), &signature, &options, max_work) {
+        let failure = match shrink(trial.clone(), &signature, &options) {
             Ok(shrunk) => self.save_failure(shrunk.trial, Some(signature), Some((original_size, shrunk.is_minimal))),
             // The failure is still real even though shrinking failed, so save the original run.
             Err(error) => {
@@ -397,7 +397,7 @@ impl Exploration {
             anomaly_suffix.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
         let dir = self.out_dir.join(format!("{}{anomaly_suffix}{suffix}", capsule::run_dir_name(&trial.case)));
         std::fs::create_dir_all(&self.out_dir)
-            .and_then(|()| capsule::write_run_dir(&dir, &trial.files(&dir, None, None)?))
+            .and_then(|()| trial.write(&dir))
             .unwrap_or_else(|error| panic!("cannot write {}: {error}", dir.display()));
         let signature = signature.unwrap_or_else(|| Signature {
             system: trial.case.system.name.into(),
@@ -488,8 +488,9 @@ impl ExplorationResult {
 }
 
 /// Lets `registry` read the capsules of real programs, which may be among the regression tests of a project.
-fn with_programs(registry: Registry) -> Registry {
-    #[cfg(feature = "programs")]
-    let registry = netsplit_programs::ProgramRegistry::with_programs(&registry);
-    registry
+fn with_programs(registry: &Registry) -> Registry {
+    cfg_select! {
+        feature = "programs" => netsplit_programs::ProgramRegistry::with_programs(registry),
+        _ => registry.clone(),
+    }
 }

@@ -63,6 +63,7 @@ pub(super) fn observe(row: &Row) -> Vec<Observation> {
         length_ms: row.limit_ms() + 100,
         scripts: vec![Vec::new()],
         finale: Vec::new(),
+        quiet_phase: Vec::new(),
         finale_nodes: Vec::new(),
         ..case.plan.clone()
     };

@@ -41,6 +41,7 @@ fn count_served(case: &Case, failed: usize) -> [usize; 2] {
         schedule: has_fault.then_some(step).into_iter().collect(),
         scripts: nodes(false).map(requests).collect(),
         finale: Vec::new(),
+        quiet_phase: Vec::new(),
         ..case.plan.clone()
     };
     let history = netsplit::simulate::run(&case.with_plan(plan).expect("the plan is valid")).expect("it runs").history;

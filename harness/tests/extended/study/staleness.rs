@@ -62,14 +62,14 @@ fn run_quorum(rng: &mut ChaCha8Rng, r: usize, w: usize) -> History {
         ..Config::default()
     };
     let case = Case::generate(0, &config, &Registry::builtin()).expect("the config is valid");
-    let with_jitter = |link: &Latency| -> Vec<Latency> {
+    let with_jitter = |link: &Latency| {
         let quantiles: Vec<f64> = if case.nodes.contains(&link.b) {
             (0..50).map(|index| (f64::from(index) + 0.5) / 50.0).collect()
         } else {
             vec![0.0]
         };
         let whole_ms = |quantile| Duration::from_secs_f64(latency_ms(quantile)).as_secs();
-        quantiles.into_iter().map(|quantile| Latency { ms: whole_ms(quantile), ..link.clone() }).collect()
+        Latency { ms: quantiles.into_iter().map(whole_ms).collect(), ..link.clone() }
     };
     let code = short_code(URL);
     let mut request = |client: usize, write: u64| {
@@ -82,13 +82,14 @@ fn run_quorum(rng: &mut ChaCha8Rng, r: usize, w: usize) -> History {
     };
     let plan = Plan {
         tick_ms: 1,
-        latencies: case.latencies.iter().flat_map(with_jitter).collect(),
+        latencies: case.latencies.iter().map(with_jitter).collect(),
         setup: vec![Op::on(&code, "create", &[URL])],
         start_ms: 1000,
         length_ms: 1000 + WRITE_COUNT * WRITE_INTERVAL_MS,
         quiet_ms: 0,
         scripts: (0..=READERS).map(|client| (0..WRITE_COUNT).map(|write| request(client, write)).collect()).collect(),
         finale: Vec::new(),
+        quiet_phase: Vec::new(),
         ..case.plan.clone()
     };
     netsplit::simulate::run(&case.with_plan(plan).expect("the plan is valid")).expect("it runs").history

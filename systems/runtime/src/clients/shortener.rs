@@ -19,7 +19,6 @@ use crate::net::http;
 use crate::system::Offer;
 
 /// The offer of a design whose update does not read first, and so creates a link that does not exist.
-#[doc(hidden)]
 pub const UPSERTS: Offer = Offer::Other("updates that create a link");
 
 /// The header that carries a lock's fencing token on a PUT. A link remembers the newest token it was written with and
@@ -88,7 +87,6 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Creates or claims a link. A response that does not name the link's code is unexpected.
-    #[doc(hidden)]
     pub async fn create_checked(
         &mut self,
         node: &Arc<str>,
@@ -122,7 +120,6 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Changes a link's target under any value of the `If-Match` header.
-    #[doc(hidden)]
     pub async fn retarget_if_match(
         &mut self,
         node: &Arc<str>,
@@ -136,7 +133,6 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Sends an update with these headers, or a delete if there is no `url`.
-    #[doc(hidden)]
     pub async fn write_with(
         &mut self,
         node: &Arc<str>,
@@ -170,7 +166,6 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Like [`LinkClient::follow`], but the outcome is unknown if the service may not have counted the redirect.
-    #[doc(hidden)]
     pub async fn click(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?;
         if response.status() == StatusCode::FOUND && response.headers().contains_key(EFFECT_HEADER) {
@@ -181,7 +176,6 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Like [`LinkClient::follow`], but bypasses the caches.
-    #[doc(hidden)]
     pub async fn follow_fresh(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
         let header = Some((CACHE_CONTROL, "no-cache".to_owned()));
         let response = self.send(node, Method::GET, &format!("/{code}"), header, &[]).await?;
@@ -194,7 +188,6 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Like [`LinkClient::look`]. The inner error means that the service does not support `HEAD`.
-    #[doc(hidden)]
     pub async fn try_look(
         &mut self,
         node: &Arc<str>,

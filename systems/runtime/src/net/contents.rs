@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::message_log::{Message, MessageEvent};
-use crate::annotations::Annotations;
 
 /// The maximum number of bytes stored for each message. Most messages are shorter.
 const MAX_PREFIX_BYTES: usize = 400;
@@ -27,13 +26,10 @@ pub struct MessageContents {
     /// The size of all prefixes, including those that an outline omits.
     prefix_bytes: usize,
     is_outline: bool,
-    /// The annotations for the errors and node states in the same run.
-    pub annotations: Annotations,
 }
 
 impl MessageContents {
     /// Returns whether the run kept only what its verdict and its capsule need: no payloads, states or parents.
-    #[doc(hidden)]
     pub fn is_outline(&self) -> bool {
         self.is_outline
     }
@@ -76,7 +72,6 @@ impl MessageContents {
     }
 
     /// Lets `mask` overwrite parts of each stored payload. The hashes of the payloads do not change.
-    #[doc(hidden)]
     pub fn mask_payloads(&mut self, messages: &[Message], mask: impl Fn(&mut [u8])) {
         let lengths: Vec<usize> = self.pair_with_prefixes(messages).map(|(_, prefix)| prefix.len()).collect();
         let mut offset = 0;

@@ -22,7 +22,6 @@ const MAX_DATAGRAM_BYTES: usize = 32 << 20;
 
 /// The number of datagrams that a socket can queue. turmoil silently drops any further datagram, so this is the largest
 /// capacity that its queue accepts. The queue allocates memory only for the datagrams that it holds.
-#[doc(hidden)]
 pub const QUEUE_CAPACITY: usize = tokio::sync::Semaphore::MAX_PERMITS;
 
 /// The size of the header that encodes a datagram's [`Exchange`]: two bytes for the number and one byte for the

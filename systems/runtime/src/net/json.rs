@@ -15,7 +15,6 @@ use crate::net::call::{CallError, classify_failure};
 use crate::net::http::Client;
 
 /// Builds a response with `value` as its JSON body.
-#[doc(hidden)]
 pub fn response(value: &impl Serialize) -> Response {
     let json = serde_json::to_string(value).expect("the response serializes to JSON");
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()

@@ -103,7 +103,6 @@ impl Recorder {
     }
 
     /// Stops recording the payloads and the parents of messages.
-    #[doc(hidden)]
     pub fn keep_only_outline(&self) {
         self.recorded.lock().1.keep_only_hashes();
         self.causes.stop();
@@ -133,7 +132,6 @@ impl Recorder {
 
 impl Message {
     /// Returns the simulated time of the event.
-    #[doc(hidden)]
     pub fn time(&self) -> Duration {
         Duration::from_nanos(self.time_ns)
     }

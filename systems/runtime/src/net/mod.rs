@@ -23,12 +23,9 @@
 //! | [`tcp`] | The TCP of simulated hosts, over turmoil's network |
 //! | `socket` | Simulated sockets in a simulation, and tokio's sockets on a real machine |
 
-#[doc(hidden)]
 pub mod browser_guard;
 pub mod call;
-#[doc(hidden)]
 pub mod conditions;
-#[doc(hidden)]
 pub mod contents;
 pub mod datagram;
 pub(crate) mod debug_log;
@@ -36,24 +33,16 @@ pub(crate) mod frame;
 pub mod http;
 pub mod http_client;
 pub mod json;
-#[doc(hidden)]
 pub mod message_log;
-#[doc(hidden)]
 pub mod message_text;
-#[doc(hidden)]
 pub mod packets;
 pub mod peers;
-#[doc(hidden)]
 pub mod readiness;
 pub mod rpc;
 mod socket;
-#[doc(hidden)]
 pub mod tap;
-#[doc(hidden)]
 pub mod tcp;
-#[doc(hidden)]
 pub mod traffic;
-#[doc(hidden)]
 pub mod wire_message;
 
 use std::collections::BTreeMap;
@@ -73,7 +62,6 @@ use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
 use crate::node::process;
-use crate::system::parameters::Parameters;
 use socket::{Acceptor, Socket};
 use tap::{ConnectTap, StreamTap};
 use tcp::Kernel;
@@ -93,8 +81,6 @@ pub struct Net {
     timeout_scale: u32,
     /// The port to which the host's HTTP clients connect.
     http_port: u16,
-    /// The parameters of the host's system.
-    pub(crate) parameters: Parameters,
 }
 
 #[derive(Clone, Debug)]
@@ -110,14 +96,12 @@ enum Backend {
 impl Net {
     /// Creates a handle to the simulated network for the host `local_host`. `recorder` logs all traffic, and `links`
     /// determines the faults.
-    #[doc(hidden)]
     pub fn simulated(local_host: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
         Net { kernel: links.kernel(&local_host), ..Net::new(local_host, Backend::Simulated { recorder, links }) }
     }
 
     /// Creates a handle to the real network for the host `local_host`. `address_book` must contain the address of each
     /// port on each host.
-    #[doc(hidden)]
     pub fn real(local_host: Arc<str>, address_book: Arc<AddressBook>) -> Net {
         Net::new(local_host, Backend::Real(Some(address_book)))
     }
@@ -133,41 +117,23 @@ impl Net {
     }
 
     fn new(local_host: Arc<str>, backend: Backend) -> Net {
-        Net {
-            local_host,
-            backend,
-            kernel: None,
-            index_page: None,
-            timeout_scale: 1,
-            http_port: crate::node::HTTP_PORT,
-            parameters: Parameters::DEFAULTS,
-        }
-    }
-
-    /// Sets the values that [`crate::node::Node::parameters`] returns.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn with_parameters(self, parameters: Parameters) -> Net {
-        Net { parameters, ..self }
+        Net { local_host, backend, kernel: None, index_page: None, timeout_scale: 1, http_port: crate::node::HTTP_PORT }
     }
 
     /// Sets the text that the host's HTTP server returns for `/`.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_index_page(self, page: &str) -> Net {
         Net { index_page: Some(page.into()), ..self }
     }
 
     /// Sets the port to which the host's HTTP clients connect.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_http_port(self, http_port: u16) -> Net {
         Net { http_port, ..self }
     }
 
     /// Sets the factor that [`Net::timeout_scale`] returns.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_timeout_scale(self, timeout_scale: u32) -> Net {
         Net { timeout_scale, ..self }
     }
@@ -201,7 +167,6 @@ impl Net {
     }
 
     /// Returns the operations of the items that the hosts replicate in batches.
-    #[doc(hidden)]
     pub fn item_operations(&self) -> ItemOperations {
         ItemOperations::new(self.cause_recorder())
     }
@@ -370,7 +335,6 @@ impl Stream {
     }
 
     /// Returns the handle through which other tasks pass parents to this connection, and get them from it.
-    #[doc(hidden)]
     pub fn causes(&self) -> StreamCauses {
         self.causes.clone()
     }
@@ -400,13 +364,11 @@ impl Stream {
 
     /// Makes the connection fail if the peer leaves data unacknowledged for `timeout`, as `TCP_USER_TIMEOUT` does. Without
     /// this, TCP retransmits for 15 minutes, and waits up to two minutes between two attempts.
-    #[doc(hidden)]
     pub fn set_user_timeout(&self, timeout: Duration) {
         self.socket.set_user_timeout(timeout);
     }
 
     /// Resets the connection, as closing a socket with a linger time of zero does. Only a kernel's socket supports this.
-    #[doc(hidden)]
     pub fn abort(self) {
         if let Socket::Simulated(stream) = &self.socket {
             stream.abort();

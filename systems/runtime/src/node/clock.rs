@@ -37,7 +37,6 @@ pub const START_TIME: Duration = Duration::from_secs(1_000_000);
 
 impl Clock {
     /// Creates a clock without skew. `time_source` returns the true time since an epoch that all machines share.
-    #[doc(hidden)]
     pub fn from_time_source(time_source: fn() -> Duration) -> Clock {
         Clock { time_source, skew: Arc::default() }
     }
@@ -52,14 +51,12 @@ impl Clock {
     }
 
     /// Returns how far the clock is ahead of the true time. The value is negative if the clock is behind.
-    #[doc(hidden)]
     pub fn skew_ms(&self) -> i64 {
         let skew_ns = as_ns(self.now()) - self.true_time_ns();
         i64::try_from(skew_ns / 1_000_000).unwrap_or(i64::MAX)
     }
 
     /// Moves the clock forward by `offset_ms` milliseconds, or backward if `offset_ms` is negative.
-    #[doc(hidden)]
     pub fn jump(&self, offset_ms: i64) {
         self.skew.lock().offset_ns += i128::from(offset_ms) * 1_000_000;
     }
@@ -67,7 +64,6 @@ impl Clock {
     /// Makes a simulated clock gain `ppm` microseconds per second, starting at simulated time `now`. A negative rate
     /// makes the clock lose time. The caller passes `now` because simulated time cannot be read between simulation
     /// steps.
-    #[doc(hidden)]
     pub fn set_drift(&self, ppm: i64, now: Duration) {
         let mut skew = self.skew.lock();
         let now_ns = as_ns(START_TIME + now);
@@ -78,7 +74,6 @@ impl Clock {
     }
 
     /// Removes all skew, as synchronizing with a time server would.
-    #[doc(hidden)]
     pub fn reset_skew(&self) {
         *self.skew.lock() = Skew::default();
     }

@@ -53,7 +53,6 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
 
     /// Opens a journal and builds a state from its records. `apply` may get the records in several batches, across
     /// restarts, so that the simulator need not decode a large journal again at every restart.
-    #[doc(hidden)]
     pub fn recover<S: Clone + Default + Send + 'static>(
         disk: &Disk,
         name: &'static str,
@@ -77,14 +76,12 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
 
     /// A deliberately buggy [`Journal::open`] that does not truncate a torn tail. It treats any unreadable record as
     /// the tail and ignores all records after it.
-    #[doc(hidden)]
     pub fn open_without_repair(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
         let (records, ..) = decode_records(&disk.read(name)?);
         Ok((Journal { disk: disk.clone(), name, record_type: PhantomData }, records))
     }
 
     /// Returns the number of bytes from the first unreadable record to the end of the file.
-    #[doc(hidden)]
     pub fn unreadable_bytes(&self) -> Result<usize, DiskError> {
         let bytes = self.disk.read(self.name)?;
         let (_, valid_bytes, _) = decode_records::<T>(&bytes);
@@ -97,7 +94,6 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
     }
 
     /// Returns the place of the record that has just been written, for reports. Call this before the task waits.
-    #[doc(hidden)]
     pub fn last_write(&self) -> Place {
         self.disk.last_write()
     }

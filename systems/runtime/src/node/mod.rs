@@ -12,16 +12,12 @@
 
 pub mod clock;
 pub mod disk;
-#[doc(hidden)]
 pub mod fail_stop;
 pub mod journal;
 pub mod monitor;
-#[doc(hidden)]
 pub mod pause;
-#[doc(hidden)]
 pub mod process;
 pub mod rng;
-#[doc(hidden)]
 pub mod watched;
 
 use std::future::Future;
@@ -85,6 +81,8 @@ pub struct Node {
     pub peers: Vec<Arc<str>>,
     /// The secret that all nodes of one cluster share.
     pub cookie: Arc<str>,
+    /// The values that follow the system's name, as in `quorum:r=1`.
+    pub parameters: Parameters,
     /// The node's RNG, derived from the plan's seed. Each node gets a different sequence.
     pub rng: ChaCha8Rng,
     /// The node's disk. Synced data survives a crash.
@@ -119,7 +117,6 @@ impl Node {
     }
 
     /// Returns the incarnation number that follows the `stored` number, which is 0 on an empty disk.
-    #[doc(hidden)]
     pub fn next_incarnation(&self, stored: u64) -> u64 {
         if stored > 0 {
             return stored + 1;
@@ -132,15 +129,8 @@ impl Node {
     }
 
     /// Returns the log through which this node reports its state.
-    #[doc(hidden)]
     pub fn state_log(&self) -> StateLog {
         StateLog::new(&self.id, &self.board)
-    }
-
-    /// Returns the values that follow the system's name, as in `quorum:r=1`.
-    #[doc(hidden)]
-    pub fn parameters(&self) -> Parameters {
-        self.net.parameters
     }
 
     /// Returns the size of the smallest majority of the cluster.

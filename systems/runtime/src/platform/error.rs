@@ -53,7 +53,6 @@ pub enum Error {
 
 impl Error {
     /// Returns a function for `map_err` that wraps a host error and names the failed `operation`.
-    #[doc(hidden)]
     pub fn system<E: Into<io::Error>>(operation: &'static str) -> impl FnOnce(E) -> Error {
         move |error| Error::System { what: operation, error: error.into() }
     }

@@ -8,7 +8,6 @@ use super::{Engine, take_request};
 impl Engine {
     /// Returns the first key of each command in `log`, with its formatted current value, or `None` if the key does not
     /// exist.
-    #[doc(hidden)]
     pub fn describe_keys_in_log<'e>(&'e self, log: &[u8]) -> impl Iterator<Item = (String, Option<String>)> + use<'e> {
         let mut log = BytesMut::from(log);
         let commands = std::iter::from_fn(move || take_request(&mut log).ok().flatten());
@@ -18,7 +17,6 @@ impl Engine {
     }
 
     /// Returns every key with its formatted value.
-    #[doc(hidden)]
     pub fn describe_all_keys(&self) -> impl Iterator<Item = (String, Option<String>)> {
         self.entries().map(|(key, value)| (to_text(key), Some(format_value(value))))
     }

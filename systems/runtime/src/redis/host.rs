@@ -15,7 +15,6 @@ use super::{AppendFsync, EmbeddedRedis, Session, take_request};
 use crate::causes;
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, REDIS_PORT, spawn};
-use crate::system::FsyncPolicy;
 
 /// The interval at which an idle server deletes expired keys (`hz 10`).
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -43,13 +42,12 @@ impl Shutdown {
 }
 
 /// Serves `redis` on [`REDIS_PORT`] until the host is stopped. Returns an error, which ends the process, if a write
-/// cannot be made durable. With [`FsyncPolicy::EverySecond`], a real Redis would instead reject writes until the disk
+/// cannot be made durable. With `appendfsync everysec`, a real Redis would instead reject writes until the disk
 /// recovers.
-pub async fn serve(net: Net, redis: EmbeddedRedis, fsync: FsyncPolicy) -> Result<(), NodeError> {
+pub async fn serve(net: Net, redis: EmbeddedRedis, fsync: AppendFsync) -> Result<(), NodeError> {
     let listener = net.listen(REDIS_PORT).await?;
     let shutdown = Rc::new(Shutdown::default());
 
-    let fsync = AppendFsync::of_host(fsync, net.parameters);
     spawn(sync_in_background(redis.clone(), fsync, shutdown.clone()));
     spawn(expire_in_background(redis.clone(), shutdown.clone()));
 
@@ -155,7 +153,7 @@ mod tests {
                 serve(
                     node.net,
                     EmbeddedRedis::load(node.disk, crate::redis::aof::TornTransactionPolicy::CutOff)?,
-                    FsyncPolicy::Always,
+                    AppendFsync::Always,
                 )
                 .await
             })

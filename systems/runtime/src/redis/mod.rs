@@ -75,16 +75,13 @@ mod unsupported;
 
 pub use embedded::EmbeddedRedis;
 pub use engine::{CommandOutput, Engine};
-#[doc(hidden)]
 pub use fsync::AppendFsync;
 pub use reply::Reply;
 pub use request::{ProtocolError, encode_request, take_request};
 pub use session::Session;
 
 /// The source code of [`aof`]. `netsplit-systems` searches it at compile time for the line of a deliberate bug.
-#[doc(hidden)]
 pub const AOF_SOURCE: &str = include_str!("aof.rs");
 
 /// The source code of [`host`]. `netsplit-systems` searches it at compile time for the line of a deliberate bug.
-#[doc(hidden)]
 pub const HOST_SOURCE: &str = include_str!("host.rs");

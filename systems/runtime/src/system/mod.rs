@@ -3,7 +3,6 @@
 
 pub mod description;
 mod loss;
-#[doc(hidden)]
 pub mod parameters;
 
 use crate::node::{Node, NodeFuture};
@@ -104,7 +103,6 @@ pub struct Claim {
 
 impl Claim {
     /// Returns whether the guarantee applies under `family`.
-    #[doc(hidden)]
     pub fn covers(&self, family: &str) -> bool {
         let broader_family = match family {
             // A partition that outlasts TCP's timeout ends connections.

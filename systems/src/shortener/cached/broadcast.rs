@@ -123,7 +123,7 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
         let redirect_counter = RedirectCounter::open(&node).await?;
         let links = CachedLinks {
             store: Store::new(&node),
-            cache: Cache::new(super::parameters::ttl(node.parameters()), node.state_log()),
+            cache: Cache::new(super::parameters::ttl(node.parameters), node.state_log()),
             peers: Peers::new(&node),
             redirect_counter,
             node: node.clone(),

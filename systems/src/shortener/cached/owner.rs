@@ -85,7 +85,7 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
             node_id: node.id.clone(),
             ring: Arc::new(HashRing::new(&node.all_nodes())),
             store: Store::new(&node),
-            cache: Cache::new(super::parameters::ttl(node.parameters()), node.state_log()),
+            cache: Cache::new(super::parameters::ttl(node.parameters), node.state_log()),
             peers: Peers::new(&node),
             redirect_counter: RedirectCounter::open(&node).await?,
             cas_timeout: cas_timeout(&node),

@@ -179,7 +179,6 @@ mod tests {
     use crate::node::REDIS_HOST;
     use crate::node::disk::SimulatedDisk;
     use crate::redis::{EmbeddedRedis, host};
-    use crate::system::FsyncPolicy;
     use crate::test_cluster::{Cluster, standalone_node};
 
     #[test]
@@ -189,7 +188,7 @@ mod tests {
             let redis =
                 EmbeddedRedis::load(SimulatedDisk::default().disk(), crate::redis::aof::TornTransactionPolicy::CutOff)?;
             let net = Net::simulated(REDIS_HOST.into(), Recorder::default(), LinkConditions::without_faults(1));
-            host::serve(net, redis, FsyncPolicy::Always).await
+            host::serve(net, redis, netsplit_runtime::redis::AppendFsync::Always).await
         });
         let (urls_by_version, observed_entries) = cluster.run_client(|_| async {
             let (code, store) = ("a".to_owned(), Store::new(&standalone_node("n1", &SimulatedDisk::default())));

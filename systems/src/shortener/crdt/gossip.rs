@@ -51,7 +51,7 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
     let peers = Peers::new(node);
     let mut rng = node.rng.clone();
     let session = rng.random();
-    let interval = super::parameters::pull_interval(node.parameters());
+    let interval = super::parameters::pull_interval(node.parameters);
     let max_resent_entries = threshold!(node, "resent-entries", usual = 128, small = 1);
     for peer in node.peers.clone() {
         let puller = Puller {

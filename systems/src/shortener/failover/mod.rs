@@ -86,7 +86,7 @@ pub const REDIS_FAILOVER: System = System {
         )],
     },
     start: |node| {
-        let variant = VariantConfig::new(node.parameters(), node.all_nodes().len());
+        let variant = VariantConfig::new(node.parameters, node.all_nodes().len());
         start(node, variant)
     },
 };

@@ -23,7 +23,7 @@ pub const QUORUM: System = System {
         failures: &[],
     },
     start: |node| {
-        let parameters = node.parameters();
+        let parameters = node.parameters;
         start(node, parameters)
     },
 };

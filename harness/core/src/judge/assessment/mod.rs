@@ -51,7 +51,6 @@ pub struct Assessment {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub anomalies: Vec<Anomaly>,
     /// Whether the only run is inconclusive because of its faults: they hit nothing, or left a working system no time.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_wasted: bool,
     /// The number of runs that took the place of a wasted run.

@@ -12,10 +12,10 @@ use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::system_name::SystemName;
+use crate::system_name::split_model;
 
 fn run_in(registry: &Registry, system: &str, workload: &str, nemesis: &str) -> Trial {
-    let SystemName { variant, model, .. } = SystemName::parse(system);
+    let (variant, model) = split_model(system);
     let config = Config {
         system: variant.into(),
         model,
@@ -49,23 +49,28 @@ fn a_model_changes_the_verdict_but_neither_the_run_nor_the_counts() {
 
         assert_eq!((plain.results.overall, tested.results.overall), (Overall::Valid, Overall::Invalid), "{workload}");
         assert_eq!(plain.results.digest, tested.results.digest, "{workload}");
-        assert_eq!(checks(&plain.assess()), [own, strict], "{workload}");
-        assert!(checks(&tested.assess()).contains(&own) && checks(&tested.assess()).contains(&strict), "{workload}");
-        assert_eq!(plain.assess().counts, tested.assess().counts, "{workload}");
-        assert_eq!((plain.assess().porcupine.agreed, tested.assess().porcupine.agreed), (1, 1), "{workload}");
+        assert_eq!(checks(plain.assessment()), [own, strict], "{workload}");
+        assert!(
+            checks(tested.assessment()).contains(&own) && checks(tested.assessment()).contains(&strict),
+            "{workload}"
+        );
+        assert_eq!(plain.assessment().counts, tested.assessment().counts, "{workload}");
+        assert_eq!((plain.assessment().porcupine.agreed, tested.assessment().porcupine.agreed), (1, 1), "{workload}");
     }
 }
 
 #[test]
 fn a_workload_that_cannot_prove_linearizability_does_not_claim_it() {
-    let assessment = run("raft", "set", "none").assess();
-    assert_eq!(checks(&assessment), [("durability", Basis::Guaranteed, 0)]);
+    let trial = run("raft", "set", "none");
+    let assessment = trial.assessment();
+    assert_eq!(checks(assessment), [("durability", Basis::Guaranteed, 0)]);
     assert_eq!(assessment.porcupine.agreed, 0);
 }
 
 #[test]
 fn a_pass_under_faults_outside_the_claim_is_not_a_guarantee() {
-    let assessment = run("redis:fsync=everysec", "retarget", "power-loss").assess();
+    let trial = run("redis:fsync=everysec", "retarget", "power-loss");
+    let assessment = trial.assessment();
     assert_eq!(assessment.checks[0].basis, Basis::UncoveredFaults);
     assert_eq!(Vec::from_iter(&assessment.excluded_faults), ["power-loss"]);
 }
@@ -82,7 +87,7 @@ fn a_preset_is_its_parameters_and_a_model() {
         let by_parameters = run(&format!("{parameters}@linearizable"), "retarget", "partition,crash");
 
         assert_eq!(by_name.results.verdicts, by_parameters.results.verdicts, "{preset}");
-        assert_eq!(by_name.assess(), by_parameters.assess(), "{preset}");
+        assert_eq!(by_name.assessment(), by_parameters.assessment(), "{preset}");
         count += 1;
     }
     assert_eq!(count, 7);
@@ -112,7 +117,7 @@ fn porcupine_catches_a_wrong_checker() {
 
     for (system, disagreements) in [("quorum", 0), ("quorum-weak", 1)] {
         let trial = run_in(&registry, system, "retarget", "partition");
-        assert_eq!((trial.results.overall, trial.assess().porcupine.disagreed), (Overall::Valid, disagreements));
+        assert_eq!((trial.results.overall, trial.assessment().porcupine.disagreed), (Overall::Valid, disagreements));
     }
 }
 
@@ -120,5 +125,5 @@ fn porcupine_catches_a_wrong_checker() {
 fn a_pass_without_a_checker_claims_only_availability() {
     let mut trial = run("quorum", "retarget", "none");
     trial.results.verdicts.clear();
-    assert_eq!(trial.assess().guarantees(), ["availability"]);
+    assert_eq!(trial.assessment().guarantees(), ["availability"]);
 }

@@ -52,8 +52,7 @@ pub(in crate::judge) fn find_untested_restarts(run: &CommonSources<'_>) -> Optio
     let mut responses =
         run.operations.iter().rev().filter_map(Operation::completion).filter(|event| is_response(*event));
     // A node that ignores its final reads is stuck. One that redirects them responds under the name of another node.
-    let gets_final_reads =
-        |node: &str| !run.case.finale.is_empty() && run.case.finale_nodes.iter().any(|own| own == node);
+    let gets_final_reads = |node: &str| run.case.has_final_ops() && run.case.finale_nodes.iter().any(|own| own == node);
     let is_tested = restarts.is_empty()
         || restarts.iter().any(|(node, _)| gets_final_reads(node))
         || responses

@@ -24,13 +24,10 @@ use netsplit_runtime::system::{Offer, System};
 use crate::hooks::Hooks;
 use crate::plan::Config;
 use crate::registry::Registry;
-#[doc(hidden)]
 pub use choices::{Given, choose_config};
-#[doc(hidden)]
 pub use nemeses::join_tolerated_nemeses;
 use nemeses::tolerates_all;
 pub(crate) use size::is_example;
-#[doc(hidden)]
 pub use size::{example_duration, example_nodes};
 pub(crate) use workloads::can_confirm;
 pub use workloads::{
@@ -53,7 +50,6 @@ pub fn choose_workload_and_nemeses(
 }
 
 /// The load that suits one scenario.
-#[doc(hidden)]
 pub struct ScenarioLoad {
     /// The length of the main phase.
     pub duration: Duration,
@@ -122,7 +118,6 @@ pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<Str
 }
 
 /// Returns whether the default faults of `system` can include all of `nemeses` in one run.
-#[doc(hidden)]
 pub fn allows_nemeses(registry: &Registry, system: &System, nemeses: &[&Nemesis]) -> bool {
     tolerates_all(system, required_faults(registry, system), nemeses.iter().copied())
 }

@@ -4,12 +4,12 @@
 use std::time::Duration;
 
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::Value;
 use rand::seq::IndexedRandom;
 
 use crate::plan::Config;
 use crate::registry::Registry;
-use crate::system_name::SystemName;
 
 /// Three nodes are the cheapest, and one fault already leaves them a bare majority. Four can split into equal halves.
 const NODE_COUNTS: [usize; 5] = [3, 3, 3, 4, 5];
@@ -51,7 +51,7 @@ pub fn example_nodes(registry: &Registry, system: &str, seed: u64) -> Option<usi
 }
 
 pub(crate) fn is_example(registry: &Registry, system: &str) -> bool {
-    let name = SystemName::parse(system).base;
+    let Ok(name) = registry.system(system).map(System::base_name) else { return false };
     match (registry.system(name), Registry::builtin().system(name)) {
         (Ok(system), Ok(example)) => std::ptr::eq(system, example),
         _ => false,

@@ -56,7 +56,6 @@ const EXTENDED_WORKLOADS: [(Workload, Workload, u64); 2] = [(COUNTER, COUNTER_RE
 
 /// Returns the order in which workloads rotate. A config lists its own workloads, and a command that names its faults
 /// keeps its workloads across releases. Otherwise, the second seed tests the whole API.
-#[doc(hidden)]
 pub fn workload_rotation(registry: &Registry, system: &System, names_faults: bool) -> Vec<&'static Workload> {
     let workloads = rotated_workloads(registry, system);
     let (whole_api, others): (Vec<_>, Vec<_>) = workloads.iter().partition(|workload| covers_whole_api(workload.name));
@@ -116,7 +115,6 @@ pub(crate) fn can_confirm(registry: &Registry, system: &System, workload: &Workl
 }
 
 /// Returns the workloads of the rotation that can decide `model`. If there are none, it returns those that can refute it.
-#[doc(hidden)]
 pub fn workloads_for_model(registry: &Registry, system: &System, model: Option<Model>) -> Vec<&'static Workload> {
     let mut workloads = rotated_workloads(registry, system);
     let Some(model) = model else { return workloads };
@@ -130,7 +128,6 @@ pub fn workloads_for_model(registry: &Registry, system: &System, model: Option<M
 }
 
 /// Returns the workload for `seed` if `model` rules out a part of the default rotation.
-#[doc(hidden)]
 pub fn workload_for_model(registry: &Registry, system: &System, seed: u64, model: Model) -> Option<&'static str> {
     let suitable = workloads_for_model(registry, system, Some(model));
     let slot = usize::try_from(seed.checked_rem(suitable.len() as u64)?).ok()?;
@@ -138,7 +135,6 @@ pub fn workload_for_model(registry: &Registry, system: &System, seed: u64, model
 }
 
 /// Explains that `workload` cannot decide `model`, and names the workloads of `system` that can.
-#[doc(hidden)]
 pub fn describe_untestable_model(registry: &Registry, system: &System, workload: &Workload, model: Model) -> String {
     let suitable = rotated_workloads(registry, system).into_iter().filter(|other| model.is_decidable_by(other));
     let names: Vec<&str> = suitable.map(|other| other.name).collect();

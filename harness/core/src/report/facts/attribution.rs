@@ -3,33 +3,15 @@
 
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
-use netsplit_runtime::system::description::FailureMode;
-use netsplit_runtime::system::parameters::{Domain, Hazard, Parameter, Value, Weakness};
+use netsplit_runtime::system::parameters::{Domain, Hazard, Parameter, Value};
 
 use super::context::ReportContext;
-use super::control::{Control, plan_on, with_warm_up};
+use super::control::{plan_on, with_warm_up};
 use super::counterexample::has_failover;
 use crate::judge::assessment::Basis;
+use crate::judge::attribution::{Attribution, Change, Control};
 use crate::plan::case::Case;
 use crate::settings::VariantSettings;
-use crate::system_name::SystemName;
-
-/// The change that removed a violation, and the run that shows it.
-#[derive(Clone)]
-pub(crate) struct Attribution {
-    pub(crate) change: Change,
-    pub(crate) control: Control,
-}
-
-#[derive(Clone, Copy)]
-pub(crate) enum Change {
-    /// One parameter has another value. A user's design declares no weaknesses.
-    Setting { parameter: &'static Parameter, from: Value, to: Value, weakness: Option<&'static Weakness> },
-    /// The variant has the remedy for a deliberate bug, or for the configuration of a built-in server.
-    Remedy(&'static FailureMode, Option<&'static DeliberateBug>),
-    /// No single setting was enough, but another design was.
-    Design,
-}
 
 impl Attribution {
     /// Runs the experiments. Returns `None` if the run is not shrunk, or if no control removes the violation.
@@ -57,18 +39,17 @@ impl Attribution {
 
 /// Searches the neighbors of `case`, which has the violation.
 fn change_one_setting(context: &ReportContext<'_>, case: &Case) -> Option<Attribution> {
-    if let Some(settings) = VariantSettings::new(&case.registry, case.system.name, case.nodes.len()) {
+    if let Some(settings) = VariantSettings::new(&case.registry, case.system, case.nodes.len()) {
         return change_parameter(context, &settings);
     }
 
-    let name = SystemName::parse(case.system.name);
-    let bug = DeliberateBug::for_system(name.base);
+    let bug = DeliberateBug::for_system(case.system.base_name());
     if bug.is_none() && case.settings().has_known_design {
         return None;
     }
 
     let failure = case.system.story.failures.first()?;
-    let fixed_case = plan_on(context, &[&[failure.variant?], &name.assignments()[..]].concat().join(":"))?;
+    let fixed_case = plan_on(context, &format!("{}{}", failure.variant?, case.variant().parameters))?;
     match Control::run(context, fixed_case.clone()) {
         Some(control) if bug.is_some() && needs_unclaimed_faults(context, &control) => None,
         Some(control) => Some(Attribution { change: Change::Remedy(failure, bug), control }),

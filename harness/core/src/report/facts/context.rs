@@ -16,17 +16,17 @@ use netsplit_runtime::causes::Parents;
 use super::account::lineage::Lineage;
 use super::account::operations::written_value;
 use super::account::{Account, Miss};
-use super::attribution::Attribution;
-use super::plan_command::{CommandMatch, infer_config, reconstruct_command};
+use super::plan_command::{CommandMatch, command_line};
+use crate::judge::Results;
 use crate::judge::assessment::{AnomalyClass, Assessment, Basis};
+use crate::judge::attribution::Attribution;
 use crate::judge::claims::is_trade_off;
 use crate::judge::signature::RECOVERY_CHECKER;
-use crate::judge::{Results, Run};
-use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::plan::logins::Logins;
 use crate::recording::Recording;
-use crate::report::{BrokenRule, Frequency, Report};
+use crate::report::{BrokenRule, Frequency};
+use crate::trial::Trial;
 
 /// The most planned operations in a run that a report repeats. A shrunk run has fewer.
 const MAX_SMALL_RUN_OPERATIONS: usize = 60;
@@ -44,57 +44,51 @@ pub struct ReportContext<'a> {
     /// The capsule of the run, if the `netsplit` program can open it.
     pub(crate) playground_capsule: Option<&'a Path>,
     /// How often the anomaly occurs across seeds, if known.
-    pub frequency: Option<Frequency>,
-    /// The command that measured `frequency`, if any.
-    pub(crate) frequency_command: Option<&'a str>,
+    pub frequency: Option<Frequency<'a>>,
     /// The directory to which the report is written, if it is written to a file.
     pub(crate) directory: Option<&'a Path>,
-    /// The assessment of the run, if the caller has it.
-    pub(crate) given_assessment: Option<&'a Assessment>,
-    computed_assessment: OnceCell<Assessment>,
+    trial: &'a Trial,
     /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
     pub end: Duration,
     pub(crate) logins: Logins,
-    pub(crate) attribution: OnceCell<Option<Attribution>>,
+    /// The change that removes the violation, if the experiments of a [`Report`](crate::report::Report) found one.
+    pub(crate) attribution: Option<&'a Attribution>,
     account: OnceCell<Option<Account<'a>>>,
     lineage: OnceCell<Rc<Lineage<'a>>>,
-    inferred_config: OnceCell<Option<Config>>,
+    command_match: OnceCell<CommandMatch>,
 }
 
 impl<'a> ReportContext<'a> {
-    /// Collects the data for `report`.
-    pub fn new(report: &Report<'a>) -> ReportContext<'a> {
-        let history = &report.recording.history;
+    /// Collects the recorded facts of `trial`.
+    pub fn of_trial(trial: &'a Trial) -> ReportContext<'a> {
+        let history = &trial.recording.history;
         // If the history cannot be paired, the verdict reports that error and the report shows no operations.
         let operations = history.operations().unwrap_or_default();
         let last_event_time = history.events().map(|event| event.time).max().unwrap_or_default();
         ReportContext {
-            case: report.case,
-            recording: report.recording,
-            results: report.results,
-            replay_command: report.replay,
+            case: &trial.case,
+            recording: &trial.recording,
+            results: &trial.results,
+            replay_command: "",
             playground_capsule: None,
-            frequency: report.frequency,
-            frequency_command: None,
+            frequency: None,
             directory: None,
-            given_assessment: None,
-            computed_assessment: OnceCell::new(),
+            trial,
             operations,
-            end: last_event_time.max(report.results.simulated),
-            logins: Logins::from_plan(report.case),
-            attribution: OnceCell::new(),
+            end: last_event_time.max(trial.results.simulated),
+            logins: Logins::from_plan(&trial.case),
+            attribution: None,
             account: OnceCell::new(),
             lineage: OnceCell::new(),
-            inferred_config: OnceCell::new(),
+            command_match: OnceCell::new(),
         }
     }
 
     /// Returns the scope of the verdict.
     pub(crate) fn assessment(&self) -> &Assessment {
-        let assess = || Run::new(self.case, self.recording).assess(self.results);
-        self.given_assessment.unwrap_or_else(|| self.computed_assessment.get_or_init(assess))
+        self.trial.assessment()
     }
 
     /// Returns whether the design had to pass the check that the report is about.
@@ -119,7 +113,6 @@ impl<'a> ReportContext<'a> {
     }
 
     /// Returns the recorded facts that led to the counterexample, if the nodes reported their state.
-    #[doc(hidden)]
     pub fn account(&self) -> Option<&Account<'a>> {
         self.account.get_or_init(|| Account::new(self)).as_ref()
     }
@@ -137,8 +130,8 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the command that runs this plan, or similar plans, on `system` with `seeds`.
     pub(crate) fn command(&self, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
-        let config = self.inferred_config.get_or_init(|| infer_config(self.case));
-        reconstruct_command(self.case, config.as_ref(), system, seeds)
+        let command = command_line(self.case, system, seeds)?;
+        Some((*self.command_match.get_or_init(|| CommandMatch::of(self.case)), command))
     }
 
     /// Returns the first operation that wrote a value.
@@ -146,14 +139,9 @@ impl<'a> ReportContext<'a> {
         self.operations.iter().find(|write| written_value(write).is_some_and(|own| own == value))
     }
 
-    /// Returns the change that removes the violation. The first call runs experiments.
-    pub(crate) fn attribution(&self) -> Option<&Attribution> {
-        self.attribution.get_or_init(|| Attribution::for_run(self)).as_ref()
-    }
-
     /// Returns the marked code that an experiment has confirmed as the cause.
     pub(crate) fn deliberate_bug(&self) -> Option<&'static DeliberateBug> {
-        self.attribution()?.code()
+        self.attribution?.code()
     }
 
     /// Returns whether the marked code is a bug, and not a trade-off.
@@ -189,7 +177,7 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the annotations that the nodes and the simulation recorded.
     pub(crate) fn annotations(&self) -> &'a Annotations {
-        &self.recording.contents.annotations
+        &self.recording.annotations
     }
 
     /// Returns what the nodes reported about their stored data.

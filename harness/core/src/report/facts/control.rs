@@ -10,6 +10,7 @@ use super::account::operations::{only_observes, precedes};
 use super::context::ReportContext;
 use super::counterexample::{counterexample_operations, find_violation};
 use crate::judge::Run;
+use crate::judge::attribution::{Control, Price};
 use crate::plan::case::Case;
 use crate::trial::Trial;
 
@@ -21,27 +22,6 @@ const EXTRA_TIME_MS: u64 = 3000;
 
 /// The number of writes that a control gets before its faults, if its own operations could not show the violation.
 const EARLY_WRITE_COUNT: u64 = 5;
-
-/// A control that does not have the violation.
-#[derive(Clone)]
-pub(crate) struct Control {
-    pub(crate) case: Case,
-    /// Whether the variant guarantees the violated property under these faults, so that it did not pass by chance.
-    pub(crate) is_guaranteed: bool,
-    pub(crate) price: Price,
-}
-
-/// The cost at which a control avoids the violation, in ascending order. Each index is from the original run.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Price {
-    Nothing,
-    /// The first operation no longer completes before the second one starts.
-    Slower(u64, u64),
-    /// The writes are refused, as the second claim of an alias must be.
-    Refused(Vec<u64>),
-    /// The operations no longer succeed.
-    Unavailable(Vec<u64>),
-}
 
 /// Returns the plan of the run on the variant `name`, checked against the same model.
 pub(super) fn plan_on(context: &ReportContext<'_>, name: &str) -> Option<Case> {
@@ -101,6 +81,7 @@ fn with_evidence(context: &ReportContext<'_>, case: Case) -> Option<Case> {
     let creates: Vec<_> = (workload.setup)(&plan.scripts).into_iter().filter(|op| !plan.setup.contains(op)).collect();
     plan.setup.extend(creates);
     plan.finale = (workload.finale)(&plan.scripts);
+    plan.quiet_phase.clear();
     Some(case)
 }
 

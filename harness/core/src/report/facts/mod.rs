@@ -10,7 +10,7 @@
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
 //! | [`orders`] | Tests the orders in which operations could have taken effect. |
 //! | [`attribution`], [`control`] | Find the cause by repeating the run with one setting changed. |
-//! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
+//! | [`plan_command`] | Builds the command that generates the run's plan. |
 
 pub mod account;
 pub(crate) mod attribution;

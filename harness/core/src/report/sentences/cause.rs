@@ -5,9 +5,9 @@ use netsplit_runtime::system::parameters::Domain;
 use super::step::Step;
 use super::{child_trace, deciding, formatting};
 use crate::judge::assessment::AnomalyClass;
+use crate::judge::attribution::Change;
 use crate::judge::claims::is_trade_off;
 use crate::report::facts::account::Account;
-use crate::report::facts::attribution::Change;
 use crate::report::facts::context::ReportContext;
 
 const KNOWN_COST: &str = "This is a known cost of the design";
@@ -55,7 +55,7 @@ fn describe_flaw(context: &ReportContext<'_>) -> Option<String> {
     let system = context.case.system;
     let quorums = context.annotations().quorum_sizes;
     let may_be_disjoint = quorums.is_some_and(|sizes| sizes.read + sizes.write <= context.case.nodes.len());
-    match context.attribution()?.change {
+    match context.attribution?.change {
         Change::Setting { parameter, from, .. } if matches!(parameter.domain, Domain::Quorum) && may_be_disjoint => {
             Some(format!("With `{}={from}`, R + W ≤ N, so two quorums need not overlap.", parameter.name))
         }

@@ -2,13 +2,12 @@
 
 use super::formatting::{format_list, references};
 use super::guarantee;
-use crate::report::facts::attribution::{Attribution, Change};
+use crate::judge::attribution::{Attribution, Change, Price};
 use crate::report::facts::context::ReportContext;
-use crate::report::facts::control::Price;
 
 /// Returns the line, or `None` if no experiment has looked for a fix.
 pub(crate) fn fix_line(context: &ReportContext<'_>) -> Option<String> {
-    if let Some(attribution) = context.attribution() {
+    if let Some(attribution) = context.attribution {
         return Some(describe_fix(context, attribution));
     }
     (Attribution::is_possible(context) && context.case.settings().has_known_design).then(|| {

@@ -23,7 +23,7 @@ impl ReportContext<'_> {
             "{} · {} · {} · seed {}",
             plan.system,
             plan.workload,
-            formatting::truncate(&plan.nemesis.replace(',', "+")),
+            formatting::truncate(&plan.nemeses_and_thresholds().replace(',', "+")),
             plan.seed
         )
     }

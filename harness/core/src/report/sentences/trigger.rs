@@ -1,10 +1,10 @@
 //! Describes the trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
 
 use netsplit_runtime::system::Level;
+use netsplit_runtime::system::parameters::Parameter;
 
 use super::fault_text::FaultWindow;
 use super::formatting::{format_count, format_list, format_timestamp, truncate, truncate_to};
-use crate::hooks::Threshold;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
@@ -42,8 +42,10 @@ pub(crate) fn trigger(context: &ReportContext<'_>) -> String {
 
 /// Names the small thresholds. Shrinking has restored those that the failure does not need.
 fn describe_thresholds(context: &ReportContext<'_>) -> Option<String> {
-    let describe = |limit: &&Threshold| format!("`{}` instead of {}", limit.nemesis.name, limit.parameter.default);
-    let values: Vec<String> = context.case.small_thresholds().iter().map(describe).collect();
+    let describe = |(parameter, value): (&Parameter, usize)| {
+        format!("`{}={value}` instead of {}", parameter.name, parameter.default)
+    };
+    let values: Vec<String> = context.case.small_thresholds().map(describe).collect();
     (!values.is_empty()).then(|| format!("The run has {}.", format_list(&values)))
 }
 

@@ -51,7 +51,7 @@ pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Resul
     };
 
     let period = account.period(context);
-    let has_log = !context.recording.contents.annotations.storage.log_entries.is_empty();
+    let has_log = !context.recording.annotations.storage.log_entries.is_empty();
     let mut effects = Vec::new();
     for replica in &account.replicas {
         // A host with a log gets a value with its entry, and applies it after any one of several replies.
@@ -72,7 +72,7 @@ pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Resul
 
 /// Returns the values that the host stored or logged under the key at the time of the effect, each with its parents.
 fn changes(recording: &Recording, Effect { host, at, key, .. }: &Effect) -> Vec<(Option<String>, Parents)> {
-    let annotations = &recording.contents.annotations;
+    let annotations = &recording.annotations;
     let mut changes = Vec::new();
 
     for (state, parents) in recording.states.iter().zip(&annotations.causes.states) {

@@ -108,7 +108,7 @@ impl Oracle<'_, '_> {
     fn log(&self, host: &str, at: Duration) -> Vec<&LogEntry> {
         let period = self.last_stop(host, at)..=at;
         let mut log = Vec::new();
-        for entry in &self.context.recording.contents.annotations.storage.log_entries {
+        for entry in &self.context.recording.annotations.storage.log_entries {
             if *entry.node == *host && period.contains(&entry.at) {
                 log.retain(|earlier: &&LogEntry| earlier.index < entry.index);
                 log.push(entry);
@@ -165,7 +165,7 @@ impl Oracle<'_, '_> {
             Some(value) => texts.iter().flatten().any(|text| is_value(text, value)),
             None => texts.iter().any(|text| text.is_none_or(is_empty)),
         };
-        let writes = self.context.recording.contents.annotations.storage.disk_writes.get(host);
+        let writes = self.context.recording.annotations.storage.disk_writes.get(host);
         let has_unsynced_write =
             writes.into_iter().flatten().any(|write| write.at <= *at && write.synced_at.is_none_or(|time| *at < time));
 
@@ -182,7 +182,7 @@ impl Oracle<'_, '_> {
     }
 
     fn has_write(&self, write: &Write, host: &str, at: Duration) -> Option<bool> {
-        let entries = &self.context.recording.contents.annotations.storage.log_entries;
+        let entries = &self.context.recording.annotations.storage.log_entries;
         let is_own = |entry: &LogEntry| match write {
             Write::Entry(index, term) => (entry.index, entry.term) == (*index, *term),
             // A cluster that forgets its term uses an index and a term twice.
@@ -244,7 +244,7 @@ impl Oracle<'_, '_> {
         let is_updated = |host: &String| self.holds_later_write(&miss.write, host, loss.at);
         require(!loss.hosts.iter().any(is_updated), "the loss was not an update that a client sent later")?;
 
-        let rejections = &self.context.recording.contents.annotations.storage.rejections;
+        let rejections = &self.context.recording.annotations.storage.rejections;
         let gave_it_up = |host: &String| {
             let is_stored = |change: &StateChange| matches!((change, &miss.write), (StateChange::Holds(_, Some(text)), Write::Value(_, own)) if has_word(text, own));
             may_be(true, host, loss.at)
@@ -257,7 +257,7 @@ impl Oracle<'_, '_> {
 
     fn check_fact(&self, fact: &Fact, host: &str) -> (&'static str, bool) {
         let Fact { at, until, operation, .. } = *fact;
-        let annotations = &self.context.recording.contents.annotations;
+        let annotations = &self.context.recording.annotations;
         let storage = &annotations.storage;
         let is_here = |node: &str, time: Duration| node == host && (at..=until).contains(&time);
         let steps = || {

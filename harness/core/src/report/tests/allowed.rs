@@ -7,7 +7,6 @@ use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::report::Report;
-use crate::report::context::ReportContext;
 use crate::trial::Trial;
 
 /// Returns the cause of an example of the default comparison, after checking its account against the recording.
@@ -15,10 +14,10 @@ fn cause_of(name: &str) -> String {
     let plans: std::collections::BTreeMap<String, Plan> =
         serde_json::from_str(include_str!("allowed_plans.json")).unwrap();
     let case = Case::from_plan(plans[name].clone(), &Registry::builtin()).unwrap().with_model(Level::Linearizable);
-    let Trial { case, recording, results } = &Trial::run(case).unwrap();
-    let report = Report { case, recording, results, replay: "", frequency: None };
+    let trial = &Trial::run(case).unwrap();
+    let report = Report::new(trial);
 
-    let context = ReportContext::new(&report);
+    let context = report.context();
     assert!(account_oracle::check(&context, context.account().unwrap()).unwrap().contains("responded"), "{name}");
     report.cause().unwrap()
 }

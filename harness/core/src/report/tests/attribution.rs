@@ -21,9 +21,8 @@ pub(super) fn summarize(system: &str, workload: &str, fault: &Fault) -> BTreeMap
         case.plan.schedule = vec![Step { id: 1, at_ms, lasts_ms: 3000, mid_sync: false, fault: fault.clone() }];
         Trial::run(case).unwrap()
     });
-    let Trial { case, recording, results } =
-        &trials.find(|trial| trial.results.overall == Overall::Invalid).expect("a seed fails");
-    let report = Report { case, recording, results, replay: "", frequency: None };
+    let trial = &trials.find(|trial| trial.results.overall == Overall::Invalid).expect("a seed fails");
+    let report = Report::new(trial);
     report.summary().into_iter().chain([("Heading", report.heading())]).collect()
 }
 

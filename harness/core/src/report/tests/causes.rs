@@ -6,15 +6,14 @@ use std::time::Duration;
 use netsplit_checker::Kind;
 
 use crate::judge::Overall;
+use crate::judge::attribution::{Control, Price};
 use crate::model::Model;
 use crate::plan::case::Case;
 use crate::plan::{Config, Plan};
-use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::report::Report;
 use crate::report::facts::account::{self, FactKind};
 use crate::report::facts::context::ReportContext;
-use crate::report::facts::control::{Control, Price};
 use crate::report::facts::message_trace::host_name;
 use crate::report::tests::failing_run::find_failing_run;
 use crate::report::tests::shared_runs::GALLERY;
@@ -26,9 +25,8 @@ mod account_experiment;
 #[test]
 fn the_cause_of_a_stale_cache_names_the_read_that_filled_it() {
     for system in ["redis-stale-cache", "cache-fill-race"] {
-        let (_, Trial { case, recording, results }) =
-            GALLERY.iter().find(|(_, trial)| trial.case.system.name == system).unwrap();
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let (_, trial) = GALLERY.iter().find(|(_, trial)| trial.case.system.name == system).unwrap();
+        let context = ReportContext::of_trial(trial);
         let facts = &context.account().unwrap().facts;
         let mut fills = facts
             .iter()
@@ -39,16 +37,15 @@ fn the_cause_of_a_stale_cache_names_the_read_that_filled_it() {
 
 #[test]
 fn the_cause_of_a_refused_write_that_took_effect_names_its_duplicate() {
-    let (_, Trial { case, recording, results }) =
-        GALLERY.iter().find(|(dir, _)| dir.ends_with("redis-wait-never-written")).unwrap();
-    let cause = Report { case, recording, results, replay: "", frequency: None }.cause().unwrap();
+    let (_, trial) = GALLERY.iter().find(|(dir, _)| dir.ends_with("redis-wait-never-written")).unwrap();
+    let cause = Report::new(trial).cause().unwrap();
     assert!(cause.contains("a duplicate of the request for #3"), "{cause}");
 }
 
 #[test]
 fn every_account_in_the_gallery_matches_its_recording() {
-    for (_, Trial { case, recording, results }) in &*GALLERY {
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    for (_, trial) in &*GALLERY {
+        let context = ReportContext::of_trial(trial);
         super::statements::account_oracle::check(&context, context.account().unwrap()).unwrap();
     }
 }
@@ -56,8 +53,8 @@ fn every_account_in_the_gallery_matches_its_recording() {
 #[test]
 fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames() {
     let mut experiment_count = 0;
-    for (_, Trial { case, recording, results }) in &*GALLERY {
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    for (_, trial @ Trial { case, .. }) in &*GALLERY {
+        let context = ReportContext::of_trial(trial);
         let verdicts = account_experiment::check(&context, context.account().unwrap()).unwrap();
         // A job starts after any majority of the votes, several of which can arrive at one instant.
         let has_votes = case.plan.workload == "job";
@@ -69,10 +66,9 @@ fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames(
 
 /// Returns the cause of a run that was not shrunk, after checking its account against the recording.
 fn cause_of_whole_run(config: &Config, seed: u64) -> String {
-    let Trial { case, recording, results } =
-        &Trial::run(Case::generate(seed, config, &Registry::builtin()).unwrap()).unwrap();
-    let report = Report { case, recording, results, replay: "", frequency: None };
-    let context = ReportContext::new(&report);
+    let trial = &Trial::run(Case::generate(seed, config, &Registry::builtin()).unwrap()).unwrap();
+    let report = Report::new(trial);
+    let context = report.context();
     super::statements::account_oracle::check(&context, context.account().unwrap()).unwrap();
     report.cause().unwrap()
 }
@@ -122,23 +118,23 @@ fn run_plan(name: &str) -> Trial {
 
 #[test]
 fn a_replica_for_which_another_stood_in_was_not_consulted() {
-    let Trial { case, recording, results } = &run_plan("late-reply");
-    let cause = Report { case, recording, results, replay: "", frequency: None }.cause().unwrap();
+    let trial = &run_plan("late-reply");
+    let cause = Report::new(trial).cause().unwrap();
     assert!(cause.contains("read #5 consulted n1, which lacked it"), "{cause}");
 }
 
 #[test]
 fn a_fix_is_not_charged_for_the_writes_that_its_control_added() {
-    let Trial { case, recording, results } = &run_plan("write-after-blackout");
-    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    let trial @ Trial { case, .. } = &run_plan("write-after-blackout");
+    let context = ReportContext::of_trial(trial);
     let control = Control::run(&context, case.on_variant("quorum").unwrap()).unwrap();
     assert_eq!(control.price, Price::Nothing);
 }
 
 #[test]
 fn an_account_has_both_messages_that_delivered_one_visit() {
-    let Trial { case, recording, results } = &run_plan("counted-twice");
-    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    let trial = &run_plan("counted-twice");
+    let context = ReportContext::of_trial(trial);
     let messages = &context.account().unwrap().messages;
 
     let links = messages.iter().map(|message| [message.from, message.to].map(|host| host_name(&context, host)));
@@ -148,9 +144,9 @@ fn an_account_has_both_messages_that_delivered_one_visit() {
 
 #[test]
 fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
-    let Trial { case, recording, results } = &run_plan("no-job-added");
-    let report = Report { case, recording, results, replay: "", frequency: None };
-    let context = ReportContext::new(&report);
+    let trial @ Trial { case, .. } = &run_plan("no-job-added");
+    let report = Report::new(trial);
+    let context = report.context();
 
     // The checker of the jobs has nothing to decide, but the process is running.
     let mut fixed = case.on_variant("supervisor").unwrap();
@@ -159,7 +155,7 @@ fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
     assert!(report.summary().iter().any(|(label, text)| *label == "Fix" && text.contains("cause no violation")));
 
     // Without the final lookup, the control cannot show that the process is lost, so it gets that lookup.
-    fixed.plan.finale.clear();
+    fixed.plan.clear_final_ops();
     let control = Control::run(&context, fixed).unwrap();
     assert_ne!(control.case.finale, []);
     assert_eq!(Trial::run(control.case).unwrap().results.overall, Overall::Valid);
@@ -176,21 +172,22 @@ fn a_node_that_lost_its_disk_has_restarted() {
 
 #[test]
 fn a_host_that_reports_no_values_is_not_called_empty() {
-    let Trial { case, mut recording, results } = run_plan("no-copy-left");
-    let cause = |recording: &Recording| {
-        let report = Report { case: &case, recording, results: &results, replay: "", frequency: None };
+    let mut trial = run_plan("no-copy-left");
+    let cause = |trial: &Trial| {
+        let trial = trial.clone();
+        let report = Report::new(&trial);
         report.heading() + &report.cause().unwrap()
     };
-    assert!(cause(&recording).starts_with("Lost write") && cause(&recording).contains("only redis held"));
+    assert!(cause(&trial).starts_with("Lost write") && cause(&trial).contains("only redis held"));
 
-    recording.contents.annotations.storage.reporting_hosts.clear();
-    assert!(cause(&recording).starts_with("Stale read") && cause(&recording).contains("while redis held"));
+    trial.recording.annotations.storage.reporting_hosts.clear();
+    assert!(cause(&trial).starts_with("Stale read") && cause(&trial).contains("while redis held"));
 }
 
 #[test]
 fn the_events_of_a_ping_omit_the_heartbeats() {
-    let (Trial { case, recording, results }, _) = &find_failing_run("ping-pong-volatile", "ping", "crash");
-    let markdown = Report { case, recording, results, replay: "", frequency: None }.markdown();
+    let (trial, _) = &find_failing_run("ping-pong-volatile", "ping", "crash");
+    let markdown = Report::new(trial).markdown();
     let (_, table) = markdown.split_once("Events in chronological order").unwrap();
     let rows: String = table.lines().skip(2).take_while(|row| row.starts_with('|')).collect();
     assert!(rows.contains("sends add") && !rows.contains("beat known"), "{rows}");
@@ -212,8 +209,8 @@ fn a_summary_names_the_deciding_event() {
         ("repeated-create", "With `versions=timestamp`"),
         ("repeated-create", "Lost write:"),
     ] {
-        let Trial { case, recording, results } = &run_plan(name);
-        let report = Report { case, recording, results, replay: "", frequency: None };
+        let trial = &run_plan(name);
+        let report = Report::new(trial);
         let text: String = report
             .summary()
             .into_iter()

@@ -7,7 +7,6 @@ use crate::judge::claims::is_trade_off;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::report::Report;
 use crate::report::facts::context::ReportContext;
 use crate::report::tests::attribution::{erase_disks, isolate_n1, summarize};
 use crate::report::tests::shared_runs::LOST_WRITES;
@@ -17,9 +16,9 @@ use crate::trial::Trial;
 fn a_preset_and_its_parameters_are_the_same_trade_off() {
     let plan = Plan { system: "redis:fsync=everysec".into(), ..LOST_WRITES.case.plan.clone() };
     let by_parameters = Trial::run(Case::from_plan(plan, &Registry::builtin()).unwrap()).unwrap();
-    for Trial { case, recording, results } in [&*LOST_WRITES, &by_parameters] {
+    for trial @ Trial { case, .. } in [&*LOST_WRITES, &by_parameters] {
         let system = case.system.name;
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let context = ReportContext::of_trial(trial);
         assert_eq!(context.class(), Some(AnomalyClass::TradeOff), "{system}");
     }
     for (preset, _) in Catalog::linked().designs.iter().flat_map(|design| design.presets) {

@@ -24,8 +24,8 @@ fn a_summary_blames_only_what_the_run_needs() {
         ("lost-delete", "acknowledged delete #4", "another design"),
     ] {
         let case = Case::from_plan(plans[name].clone(), &Registry::builtin()).unwrap();
-        let Trial { case, recording, results } = &Trial::run(case).unwrap();
-        let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
+        let trial = &Trial::run(case).unwrap();
+        let summary = Report::new(trial).summary();
         let text: String = summary.into_iter().map(|(_, line)| line).collect();
         assert!(text.contains(expected) && !text.contains(forbidden), "{name}: {text}");
     }
@@ -53,7 +53,7 @@ fn a_control_differs_in_one_setting_and_the_markdown_is_short_with_a_figure() {
 
         if let Some(control) = setting_control {
             let [before, after] = [case, control]
-                .map(|case| VariantSettings::new(&case.registry, case.system.name, case.nodes.len()).unwrap().values);
+                .map(|case| VariantSettings::new(&case.registry, case.system, case.nodes.len()).unwrap().values);
             assert_eq!(before.iter().zip(&after).filter(|(a, b)| a.value != b.value).count(), 1, "{system}");
             control_count += 1;
         }

@@ -4,6 +4,7 @@ use netsplit_nemesis::{Skew, Target};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
+use crate::plan::Delay;
 
 /// Returns a log in which a client sends a request to n1 at 100 ms and receives the response at 120 ms. A second
 /// request at 130 ms is lost.
@@ -32,7 +33,7 @@ pub(super) fn log_with_one_lost_message() -> MessageLog {
 fn the_diagram_shows_lost_and_delayed_messages() {
     let mut sample = invalid_run("http://a");
     sample.recording.record = log_with_one_lost_message();
-    sample.case.plan.latencies = vec![Latency { a: "n1".into(), b: "clients".into(), ms: 5 }];
+    sample.case.plan.latencies = vec![Latency { a: "n1".into(), b: "clients".into(), ms: Delay::Fixed(5) }];
     let page = sample.html();
     // The number of points and the number of marks tell an arrow from a message that ends or waits on its way.
     let arrows = |page: &str| -> Vec<(usize, usize)> {
@@ -50,13 +51,10 @@ fn the_diagram_shows_lost_and_delayed_messages() {
     };
     sample.case.plan.schedule = partition_schedule(CutKind::Drop, 125);
     let blockage = Duration::from_millis(125)..Duration::from_millis(145);
-    sample.recording.contents.annotations.causes.blockages.insert(("clients".into(), "n1".into()), vec![blockage]);
+    sample.recording.annotations.causes.blockages.insert(("clients".into(), "n1".into()), vec![blockage]);
     assert!(sample.html().contains("class=\"message lost"));
-    sample.recording.record.messages.push(Message {
-        time_ns: 150_000_000,
-        what: MessageEvent::Deliver,
-        ..sample.recording.record.messages[5]
-    });
+    let messages = &mut sample.recording.record.messages;
+    messages.push(Message { time_ns: 150_000_000, what: MessageEvent::Deliver, ..messages[5] });
     sample.case.plan.schedule = partition_schedule(CutKind::Stall, 125);
     assert_eq!(arrows(&sample.html())[2].1, 1);
     assert!(!sample.html().contains("class=\"message lost"));

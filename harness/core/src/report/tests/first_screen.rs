@@ -5,20 +5,14 @@ use std::path::Path;
 use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 
 use super::*;
+use crate::judge::attribution::{Attribution, Change, Control, Price};
 use crate::judge::claims::is_trade_off;
-use crate::report::facts::attribution::{Attribution, Change};
 use crate::report::facts::context::ReportContext;
-use crate::report::facts::control::{Control, Price};
 use crate::report::tests::failing_run::find_failing_run;
 use crate::report::tests::shared_runs::{GALLERY, GALLERY_REPORTS, GalleryReport};
-use crate::trial::Trial;
 
 const REPO_ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const MAX_WORDS: usize = 600;
-
-fn report_for(Trial { case, recording, results }: &Trial) -> Report<'_> {
-    Report { case, recording, results, replay: REPLAY_COMMAND, frequency: None }
-}
 
 fn summary_line(report: &Report<'_>, label: &str) -> String {
     let line = report.summary().into_iter().find(|(line_label, _)| *line_label == label);
@@ -58,8 +52,8 @@ fn every_gallery_report_has_a_short_and_complete_summary() {
 #[test]
 fn an_unshrunk_run_says_how_to_shrink_it_instead_of_naming_a_fix() {
     let (trial, _) = find_failing_run("crdt-sum", "counter", "partition");
-    assert!(summary_line(&report_for(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
-    assert!(report_for(&trial).summary().iter().all(|(label, _)| !["Code", "Fix"].contains(label)));
+    assert!(summary_line(&saved_report(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
+    assert!(saved_report(&trial).summary().iter().all(|(label, _)| !["Code", "Fix"].contains(label)));
 }
 
 #[test]
@@ -90,9 +84,14 @@ fn the_location_is_a_link_only_inside_the_repository() {
     let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
     let url = format!("../../../{}", bug.path);
     let root = Path::new(REPO_ROOT).canonicalize().unwrap();
-    let (page, markdown) = report_for(trial).files(&root.join("results/gallery/example"), None);
+    let render = |directory: &Path| {
+        let files = saved_report(trial).files(directory);
+        let text = |name| String::from_utf8_lossy(&files.iter().find(|(own, _)| *own == name).unwrap().1).into_owned();
+        (text("report.html"), text("report.md"))
+    };
+    let (page, markdown) = render(&root.join("results/gallery/example"));
     assert!(page.contains(&format!("href=\"{url}\"")) && markdown.contains(&format!("]({url})")));
-    let (page, _) = report_for(trial).files(Path::new("/elsewhere/run"), None);
+    let (page, _) = render(Path::new("/elsewhere/run"));
     assert!(page.contains(bug.path) && !page.contains(&format!("/{}", bug.path)));
 }
 
@@ -103,13 +102,13 @@ fn report_files_do_not_depend_on_the_line_of_the_bug() {
     let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
     let moved_bug = &*Box::leak(Box::new(DeliberateBug { line: bug.line + 1, ..*bug }));
     let [before, after] = [bug, moved_bug].map(|bug| {
-        let mut context = ReportContext::new(&sample.report());
-        context.directory = Some(&directory);
-        context.attribution = Some(Attribution {
+        let attribution = Attribution {
             change: Change::Remedy(&STALE_CACHE.story.failures[0], Some(bug)),
             control: Control { case: sample.case.clone(), is_guaranteed: true, price: Price::Nothing },
-        })
-        .into();
+        };
+        let mut context = ReportContext::of_trial(&sample);
+        context.directory = Some(&directory);
+        context.attribution = Some(&attribution);
         crate::report::rendering::page::html(&context) + &crate::report::rendering::markdown::render(&context)
     });
     assert!(before.contains(bug.path) && before == after);

@@ -8,7 +8,6 @@ use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Config};
 use crate::registry::Registry;
 use crate::report::Report;
-use crate::report::facts::context::ReportContext;
 use crate::report::facts::message_trace::{host_name, trace_messages};
 use crate::trial::Trial;
 
@@ -27,11 +26,11 @@ fn an_attempt_is_lost_if_and_only_if_its_first_handshake_fails() {
     let fault = Fault::Weather { hosts, mishap: MessageFault::Loss, permille: 300 };
     case.plan.schedule = vec![Step { id: 0, at_ms: 0, lasts_ms: case.length_ms, mid_sync: false, fault }];
 
-    let Trial { case, recording, results } = &Trial::run(case).unwrap();
-    let report = Report { case, recording, results, replay: "", frequency: None };
-    let context = ReportContext::new(&report);
+    let trial @ Trial { recording, .. } = &Trial::run(case).unwrap();
+    let report = Report::new(trial);
+    let context = report.context();
     let messages: Vec<_> = trace_messages(&context, |_, _| true).collect();
-    let segments = &recording.contents.annotations.causes.lost_segments;
+    let segments = &recording.annotations.causes.lost_segments;
 
     let mut lost_syn_ack_count = 0;
     for attempt in messages.iter().filter(|message| message.is_connection_attempt()) {

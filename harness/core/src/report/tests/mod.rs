@@ -22,6 +22,7 @@ mod trigger;
 mod untrusted;
 
 use std::collections::BTreeMap;
+use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Cause, Event, Evidence, History, Kind, Value, Verdict};
@@ -36,8 +37,16 @@ use crate::plan::{Latency, Plan, RedisKind};
 use crate::recording::{Recording, StuckNode};
 use crate::registry::Registry;
 use crate::report::{Frequency, Report, TerminalOptions};
+use crate::rerun_command::Launcher;
+use crate::trial::{Conclusions, Trial};
 
 const REPLAY_COMMAND: &str = "netsplit replay results/runs/redis-register-crash-7/capsule.json";
+
+/// Returns the report of a run whose capsule [`REPLAY_COMMAND`] replays.
+fn saved_report(trial: &Trial) -> Report<'_> {
+    let capsule = REPLAY_COMMAND.strip_prefix("netsplit replay ").unwrap();
+    Report::new(trial).with_capsule(&Launcher::Program("netsplit".into()), capsule.as_ref())
+}
 
 fn sample_plan() -> Plan {
     Plan {
@@ -47,6 +56,8 @@ fn sample_plan() -> Plan {
         start_ms: 0,
         format: crate::plan::FORMAT,
         seed: 7,
+        config: None,
+        thresholds: BTreeMap::new(),
         system: "redis".into(),
         model: None,
         workload: "register".into(),
@@ -65,6 +76,7 @@ fn sample_plan() -> Plan {
         schedule: Vec::new(),
         scripts: vec![Vec::new(); 2],
         finale: Vec::new(),
+        quiet_phase: Vec::new(),
         finale_nodes: vec!["n1".into(), "n2".into()],
     }
 }
@@ -133,28 +145,37 @@ fn build_results(history: &History, overall: Overall, verdict: Verdict) -> Resul
     }
 }
 
-/// A run for which a test renders a report.
+/// A run for which a test renders a report. It dereferences to its trial.
 struct SampleRun {
-    case: Case,
-    recording: Recording,
-    results: Results,
-    frequency: Option<Frequency>,
+    trial: Trial,
+    frequency: Option<Frequency<'static>>,
+}
+
+impl Deref for SampleRun {
+    type Target = Trial;
+
+    fn deref(&self) -> &Trial {
+        &self.trial
+    }
+}
+
+impl DerefMut for SampleRun {
+    fn deref_mut(&mut self) -> &mut Trial {
+        // The conclusions of an earlier report do not hold after a change.
+        self.trial.conclusions = Conclusions::default();
+        &mut self.trial
+    }
 }
 
 impl SampleRun {
     fn new(history: History, results: Results) -> SampleRun {
         let recording = Recording { history, ..Recording::default() };
-        SampleRun {
-            case: Case::from_plan(sample_plan(), &Registry::builtin()).expect("the plan is valid"),
-            recording,
-            results,
-            frequency: None,
-        }
+        let case = Case::from_plan(sample_plan(), &Registry::builtin()).expect("the plan is valid");
+        SampleRun { trial: Trial::new(case, recording, results), frequency: None }
     }
 
     fn report(&self) -> Report<'_> {
-        let SampleRun { case, recording, results, frequency } = self;
-        Report { case, recording, results, replay: REPLAY_COMMAND, frequency: *frequency }
+        saved_report(self).with_frequency(self.frequency)
     }
 
     fn html(&self) -> String {
@@ -311,7 +332,7 @@ fn only_faults_outside_the_guarantees_explain_a_failed_recovery() {
 fn reports_the_failure_frequency_if_it_was_measured() {
     let mut sample = invalid_run("http://a");
     assert!(sample.html().contains("--seeds 0..50"));
-    sample.frequency = Some(Frequency { alike: 3, runs: 50 });
+    sample.frequency = Some(Frequency { alike: 3, runs: 50, command: None });
     for text in sample.render_all_formats() {
         assert!(text.contains("3 of 50 runs with different seeds"), "{text}");
     }
@@ -332,9 +353,10 @@ fn reports_the_kept_and_lost_elements_of_a_set() {
     ]);
     let case = Case::from_plan(Plan { workload: "set".into(), ..sample_plan() }, &Registry::builtin())
         .expect("the plan is valid");
-    let verdicts = crate::judge::run_checkers(&case, &history, &Recording::default().contents.annotations.errors);
+    let verdicts = crate::judge::run_checkers(&case, &history, &Recording::default().annotations.errors);
     let results = Results { verdicts, ..build_results(&history, Overall::Invalid, Verdict::VALID) };
-    let sample = SampleRun { case, ..SampleRun::new(history, results) };
+    let mut sample = SampleRun::new(history, results);
+    sample.case = case;
     let terminal_text = collapse_whitespace(&sample.terminal());
     for expected in ["2 kept", "1 lost", "1 unacknowledged but present", "1 indeterminate"] {
         assert!(terminal_text.contains(expected), "`{expected}` is missing in:\n{terminal_text}");

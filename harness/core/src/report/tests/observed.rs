@@ -8,7 +8,6 @@ use crate::capsule::Capsule;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::report::Report;
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::counterexample;
 use crate::report::rendering::document::{TextFragment, split_references};
@@ -20,8 +19,8 @@ use crate::trial::Trial;
 const MAX_FULLY_DESCRIBED_OPERATIONS: usize = 6;
 
 /// Checks the Observed line of a run, and returns the title and that line. Returns `None` if the run is valid.
-fn check_observed_line(Trial { case, recording, results }: &Trial) -> Option<(String, String)> {
-    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+fn check_observed_line(trial: &Trial) -> Option<(String, String)> {
+    let context = ReportContext::of_trial(trial);
     let (_, evidence) = context.counterexample()?;
     let (title, observed_line) = (headline::heading(&context), headline::observed_line(&context));
     assert!(!title.ends_with("failed a check"), "{title}");

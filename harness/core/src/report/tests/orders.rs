@@ -44,7 +44,9 @@ fn accounts_for_elements_added_outside_the_counterexample() {
     results.verdicts[0].checker = "set-full".into();
     let case = Case::from_plan(Plan { workload: "set".into(), ..sample_plan() }, &Registry::builtin())
         .expect("the plan is valid");
-    let text = SampleRun { case, ..SampleRun::new(history, results) }.report().markdown();
+    let mut sample = SampleRun::new(history, results);
+    sample.case = case;
+    let text = sample.report().markdown();
     let row = text.lines().find(|line| line.starts_with("| &#35;2, &#35;4 |")).unwrap_or_else(|| panic!("{text}"));
     assert!(row.contains("http://b") && row.contains("does not include it"), "{row}");
 }
@@ -76,7 +78,7 @@ fn longest_length<'a, 'h>(operations: &[&'a Operation<'h>], order: &[&'a Operati
 #[test]
 fn the_marked_order_is_a_longest_legal_order() {
     let sample = invalid_run("http://a");
-    let checker = OrderChecker::new(&ReportContext::new(&sample.report()), "linearizable").unwrap();
+    let checker = OrderChecker::new(&ReportContext::of_trial(&sample), "linearizable").unwrap();
     let mut rng = labeled_rng(0, "orders");
     let mut marked_count = 0;
     for _ in 0..100 {

@@ -3,12 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use super::REPLAY_COMMAND;
 use crate::capsule::{Capsule, OutputFiles};
+use crate::judge::attribution::Change;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::report::Report;
-use crate::report::facts::attribution::Change;
 use crate::report::tests::failing_run::find_failing_run;
 use crate::trial::Trial;
 
@@ -38,9 +36,9 @@ pub(crate) static GALLERY_REPORTS: LazyLock<Vec<GalleryReport>> =
     LazyLock::new(|| GALLERY.iter().map(|(_, trial)| render(trial)).collect());
 
 fn render(trial: &'static Trial) -> GalleryReport {
-    let Trial { case, recording, results } = trial;
-    let context = Report { case, recording, results, replay: REPLAY_COMMAND, frequency: None }.context_with_capsule();
-    let by_setting = context.attribution().filter(|attribution| matches!(attribution.change, Change::Setting { .. }));
+    let report = super::saved_report(trial);
+    let context = report.context();
+    let by_setting = context.attribution.filter(|attribution| matches!(attribution.change, Change::Setting { .. }));
 
     GalleryReport {
         trial,

@@ -10,7 +10,6 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use crate::judge::Overall;
 use crate::plan::Config;
 use crate::plan::case::Case;
-use crate::recording::log;
 use crate::registry::Registry;
 use crate::report::Report;
 use crate::report::facts::context::ReportContext;
@@ -68,9 +67,8 @@ fn check_faults(context: &ReportContext<'_>, checked_kinds: &mut BTreeSet<&str>)
 
 /// Checks that every node named in a row of the event table logged a line at the time of that row.
 fn check_event_rows(context: &ReportContext<'_>, markdown: &str, checked_kinds: &mut BTreeSet<&str>) {
-    let log_entries: BTreeSet<(String, &str)> = log::parse_lines(&context.recording.log)
-        .map(|line| (formatting::format_timestamp(line.time), line.host))
-        .collect();
+    let log_entries: BTreeSet<(String, &str)> =
+        context.recording.log.host_lines().map(|line| (formatting::format_timestamp(line.time), line.host)).collect();
     let (_, table) = markdown.split_once("Events in chronological order").unwrap_or_default();
     for row in table.lines().skip(4).take_while(|row| row.starts_with('|')) {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
@@ -91,15 +89,14 @@ fn statements_about_time_and_node_state_match_the_recording() {
         let (system, workload, nemesis) = (system.into(), workload.into(), nemesis.into());
         let config =
             Config { system, workload, nemesis, time_limit: Duration::from_secs(12), rate: 15, ..Config::default() };
-        let Trial { case, recording, results } =
-            &Trial::run(Case::generate(seed, &config, &registry).unwrap()).unwrap();
+        let trial @ Trial { results, .. } = &Trial::run(Case::generate(seed, &config, &registry).unwrap()).unwrap();
         if results.overall != Overall::Invalid {
             assert!(offset > 0, "{} does not fail with seed {seed}", config.system);
             continue;
         }
         failure_count += 1;
-        let report = Report { case, recording, results, replay: "", frequency: None };
-        let (context, markdown) = (ReportContext::new(&report), report.markdown());
+        let report = Report::new(trial);
+        let (context, markdown) = (report.context(), report.markdown());
         println!("checking {}", context.run_label());
         let account = context.account().expect("the nodes report their state");
         checked_kinds.extend(account_oracle::check(&context, account).unwrap());

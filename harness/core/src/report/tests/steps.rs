@@ -8,7 +8,6 @@ use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::report::Report;
-use crate::report::context::ReportContext;
 use crate::trial::Trial;
 
 fn run(system: &str) -> Trial {
@@ -18,10 +17,10 @@ fn run(system: &str) -> Trial {
 
 /// Returns the cause, after checking its account against the recording.
 fn cause_of(system: &str) -> String {
-    let Trial { case, recording, results } = &run(system);
-    let report = Report { case, recording, results, replay: "", frequency: None };
+    let trial = &run(system);
+    let report = Report::new(trial);
 
-    let context = ReportContext::new(&report);
+    let context = report.context();
     account_oracle::check(&context, context.account().unwrap()).unwrap();
     report.cause().unwrap()
 }
@@ -64,7 +63,7 @@ fn a_coordinator_may_forget_a_decision_that_only_its_own_shard_needed() {
 #[test]
 fn a_recovery_that_ignores_the_end_of_its_log_is_a_step() {
     let case = Case::from_plan(serde_json::from_str(include_str!("torn_log.json")).unwrap(), &Registry::builtin());
-    let Trial { case, recording, results } = &Trial::run(case.unwrap()).unwrap();
-    let text = Report { case, recording, results, replay: "", frequency: None }.cause().unwrap();
+    let trial = &Trial::run(case.unwrap()).unwrap();
+    let text = Report::new(trial).cause().unwrap();
     assert!(text.contains("stopped reading its log at an unreadable record"), "{text}");
 }

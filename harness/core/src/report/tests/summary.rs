@@ -4,6 +4,7 @@ use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
 use crate::plan::Config;
+use crate::recording::log::LogLine;
 use crate::report::facts::context::ReportContext;
 use crate::report::sentences::anomaly;
 use crate::trial::Trial;
@@ -60,7 +61,7 @@ fn a_read_without_a_value_is_distinguished_from_a_read_of_an_old_value() {
         let evidence = Evidence { operations: vec![0, 2], culprit: Some(2), ..stale_read_evidence("a") };
         let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence.clone()]));
         let sample = SampleRun::new(history, results);
-        assert_eq!(anomaly::found_no_value_after_a_read(&ReportContext::new(&sample.report()), &evidence), expected);
+        assert_eq!(anomaly::found_no_value_after_a_read(&ReportContext::of_trial(&sample), &evidence), expected);
     }
 }
 
@@ -68,7 +69,10 @@ fn a_read_without_a_value_is_distinguished_from_a_read_of_an_old_value() {
 fn log_lines_share_a_row_only_if_they_have_the_same_time() {
     let mut sample = invalid_run("http://a");
     let lines = [("0.110", "n1"), ("0.110", "n2"), ("0.140", "n3")];
-    sample.recording.log = lines.map(|(time, node)| format!("    {time}s {node}  INFO follows n4\n")).concat();
+    sample.recording.log = lines
+        .into_iter()
+        .map(|(time, host)| LogLine { time: Duration::from_secs_f64(time.parse().unwrap()), host, text: "follows n4" })
+        .collect();
     let text = sample.report().markdown();
     assert!(
         text.contains("| 0.110 s | n1, n2 | follows n4 |") && text.contains("| 0.140 s | n3 | follows n4 |"),
@@ -100,8 +104,8 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
         Fault::PowerLoss { hosts: case.nodes.iter().map(|node| node.clone().into()).collect(), torn_permille: 0 };
     let at_ms = case.length_ms - 200;
     case.plan.schedule = vec![Step { id: 1, at_ms, lasts_ms: 100, mid_sync: false, fault }];
-    let Trial { case, recording, results } = &Trial::run(case).unwrap();
-    let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
+    let trial = &Trial::run(case).unwrap();
+    let lines = Report::new(trial).summary();
     let (_, text) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
     assert!(text.contains("n1, n2, n3, n4 and n5 lost power, holding \"…/1\" (not synced)"), "{text}");
     assert!(text.contains("n1, n2, n3, n4 and n5 restarted, holding no value"), "{text}");

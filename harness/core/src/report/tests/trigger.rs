@@ -7,7 +7,6 @@ use crate::judge::experiment::{Change, Experiment};
 use crate::report::Report;
 use crate::report::tests::failing_run::find_failing_run;
 use crate::report::tests::{SampleRun, invalid_run};
-use crate::trial::Trial;
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
     sample.report().summary().into_iter().find(|(line_label, _)| *line_label == label).map(|(_, line)| line)
@@ -64,11 +63,11 @@ fn an_experiment_that_fails_differently_is_not_reported_as_passing() {
 
 #[test]
 fn faults_removed_by_shrinking_do_not_excuse_a_violation() {
-    let (Trial { mut case, recording, results }, _) = find_failing_run("redis-stale-cache", "register", "none");
+    let (mut trial, _) = find_failing_run("redis-stale-cache", "register", "none");
     // Mimic a shrunk plan, which still names its nemesis but has none of the nemesis's faults.
-    case.plan.nemesis = "reordering".into();
-    assert!(case.has_unclaimed_faults());
-    let text = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None }.markdown();
+    trial.case.plan.nemesis = "reordering".into();
+    assert!(trial.case.has_unclaimed_faults());
+    let text = Report::new(&trial).markdown();
     assert!(text.starts_with("# Stale read: redis-stale-cache returned a value that had been overwritten"), "{text}");
     assert!(!text.contains("does not guarantee") && !text.contains("outside its guarantees"), "{text}");
 }

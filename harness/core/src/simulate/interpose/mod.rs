@@ -21,4 +21,3 @@ mod watchdog;
 mod workers;
 
 pub(crate) use simulation::{Clocks, simulate};
-pub(crate) use watchdog::has_stuck_job;

@@ -165,8 +165,7 @@ mod tests {
             ("post = '/orders/{order}/notes/{note}/delete'", false),
         ] {
             let actions = format!("buy = {{ post = '/orders', capture.order = '/id' }}\nother = {{ {request} }}");
-            let mut application = Application::default();
-            application.actions = toml::from_str(&actions).unwrap();
+            let application = Application { actions: toml::from_str(&actions).unwrap(), ..Application::default() };
             assert_eq!(Deleters::new(&check, &application).contains("other"), expected, "{request}");
         }
     }

@@ -184,6 +184,6 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
         clock_step: plan.largest_clock_step(),
         is_workload_finished: &|| context.is_workload_finished(),
     };
-    let final_actions = (plan.runs_actions() && !plan.finale.is_empty()).then(|| context.wait_for_final_actions());
+    let final_actions = (plan.runs_actions() && plan.has_final_ops()).then(|| context.wait_for_final_actions());
     schedule::run(&mut monitors, &timeline, final_actions).await
 }

@@ -65,7 +65,6 @@ impl ProgramCluster {
     }
 
     /// Returns whether one of `hosts` refers to `node`.
-    #[doc(hidden)]
     pub fn lists_node(&self, hosts: &[String], node: &str) -> bool {
         hosts.iter().any(|host| !self.service_nodes(host, &[node.to_owned()]).is_empty())
     }

@@ -94,7 +94,6 @@ with_optional_keys! {
         /// The links between the services. netsplit observes them; they are not written in the config file.
         pub topology: Option<topology::Topology>,
         /// The strings that contain a secret or a value from the environment. netsplit fills this in.
-        #[doc(hidden)]
         pub external: crate::config_types::external::Sources,
         /// The `PATH` values of the run that is being replayed, keyed by node. They come from the capsule's provenance.
         #[serde(skip)]
@@ -156,7 +155,6 @@ impl Application {
     ];
 
     /// Returns whether the config has actions or `[links]`, whose requests imitate the users of an application.
-    #[doc(hidden)]
     pub fn has_user_requests(&self) -> bool {
         !self.actions.is_empty() || self.links.is_some()
     }

@@ -47,7 +47,6 @@ const DURABLE_WRITES_TIME: Duration = Duration::from_secs(5);
 impl ProgramCluster {
     /// Returns the fault-free time at the start of the main phase. If the config allows the loss of recent writes, an
     /// earlier fault could not destroy anything that must survive.
-    #[doc(hidden)]
     pub fn lead_in(&self) -> Duration {
         let max_loss = self.application.recovery.as_ref().and_then(|settings| settings.max_data_loss);
         max_loss.map_or(Duration::ZERO, |max_loss| max_loss + DURABLE_WRITES_TIME.max(max_loss / 3))
@@ -61,7 +60,6 @@ impl RecoverySettings {
     }
 
     /// Limits the default wait for late work to the wait for a system that makes no progress.
-    #[doc(hidden)]
     pub fn skip_wait_for_redelivery(&mut self) {
         self.max_wait = self.max_wait.or(Some(self.stall_timeout()));
     }

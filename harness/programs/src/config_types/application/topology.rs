@@ -46,7 +46,6 @@ pub enum ConfigKind {
 
 impl ProgramCluster {
     /// Returns whether the kind of the config is [`ConfigKind::Application`].
-    #[doc(hidden)]
     pub fn is_application(&self) -> bool {
         if self.file.is_none() || self.maelstrom.is_some() || self.real_time {
             return false;
@@ -70,7 +69,6 @@ impl ProgramCluster {
 
     /// Enables the recovery checks and the acceleration of clock polling if the config describes an application. Other
     /// configs enable the recovery checks with a `[recovery]` table.
-    #[doc(hidden)]
     pub fn enable_application_defaults(&mut self) {
         if self.is_application() {
             self.application.recovery.get_or_insert_default();
@@ -80,7 +78,6 @@ impl ProgramCluster {
 
     /// Switches to real-time mode, in which the default recovery checks would wait for minutes of real time.
     #[must_use]
-    #[doc(hidden)]
     pub fn into_real_time(mut self) -> ProgramCluster {
         self.application.recovery.take_if(|settings| *settings == RecoverySettings::default());
         self.application.accelerate_clock_polling = false;

@@ -32,7 +32,7 @@ impl Goals {
         for (name, is_reached) in outcomes {
             *goals.0.entry(name.chars().take(MAX_NAME_CHARS).collect()).or_insert(true) &= is_reached;
         }
-        let marks = recording.contents.annotations.marks.iter();
+        let marks = recording.annotations.marks.iter();
         goals.0.extend(marks.map(|(name, is_reached)| ((*name).to_owned(), *is_reached)));
         goals
     }

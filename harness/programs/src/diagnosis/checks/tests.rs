@@ -13,7 +13,7 @@ fn record(assertions: &[(CheckKind, &str, Option<bool>)]) -> Recording {
         record_assertion(Assertion { kind, name, node, at: Duration::from_secs(second), condition, location, details });
     }
     let mut recording = Recording::default();
-    recording.contents.annotations.checks = checks::take(Duration::ZERO);
+    recording.annotations.checks = checks::take(Duration::ZERO);
     recording
 }
 

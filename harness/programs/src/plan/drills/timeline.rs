@@ -255,9 +255,9 @@ impl<'c> Timeline<'c> {
             finale.truncate(RECOVERY_READS);
         }
 
-        let latencies = self.case.latencies.iter().flat_map(|link| {
+        let latencies = self.case.latencies.iter().map(|link| {
             let choices_ms = if link.b == CLIENTS { &[FAST_LINK_MS] } else { self.latencies_ms };
-            choices_ms.iter().map(|ms| Latency { ms: *ms, ..link.clone() })
+            Latency { ms: choices_ms.iter().copied().collect(), ..link.clone() }
         });
 
         Plan {
@@ -267,6 +267,7 @@ impl<'c> Timeline<'c> {
             setup: Vec::new(),
             scripts,
             finale,
+            quiet_phase: Vec::new(),
             ..self.case.plan.clone()
         }
     }

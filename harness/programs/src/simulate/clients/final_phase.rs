@@ -66,7 +66,7 @@ pub(super) fn is_crash_looping(plan: &Plan, history: &SharedHistory) -> bool {
 /// Returns whether the checkers allow reads to miss acknowledged writes for a while.
 fn may_lag(case: &Case) -> bool {
     let is_strong = matches!(case.applicable_claim().level, Level::Linearizable | Level::Serializable);
-    !case.finale.is_empty() && !case.runs_actions() && (!is_strong || case.workload.needs.contains(&QUEUES))
+    case.has_final_ops() && !case.runs_actions() && (!is_strong || case.workload.needs.contains(&QUEUES))
 }
 
 /// Returns two reads of the set for each period between faults that is long enough for a recovery. The reads show

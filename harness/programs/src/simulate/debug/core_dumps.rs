@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use netsplit_core::recording::log::Log;
+use netsplit_core::recording::log_capture::SharedLog;
 use netsplit_processes::{CoreContents, CoreFile, Engine};
 use netsplit_runtime::annotations::crashes::TemporaryDir;
 
@@ -58,7 +58,7 @@ impl CrashCollector {
 
 /// Adds the crashes of a run that did not finish to its log. A node that did not start also gets its first crash in the
 /// error.
-pub(crate) fn explain_error(mut error: ProgramError, crashes: &[ProgramCrash], log_buffer: &Log) -> ProgramError {
+pub(crate) fn explain_error(mut error: ProgramError, crashes: &[ProgramCrash], log_buffer: &SharedLog) -> ProgramError {
     log_buffer.append(&crashes::format_log_section(crashes));
     if let ProgramError::NotReady { node, log, .. } = &mut error
         && let Some(crash) = crashes.iter().find(|crash| crash.node == *node)

@@ -44,5 +44,5 @@ pub(super) fn light_load_case(cluster: &ProgramCluster) -> Option<Case> {
     let defaults = Config::for_first_system(&registry)?;
     let config = Config { nemesis: NONE.name.into(), time_limit: OBSERVATION_TIME, clients, rate, ..defaults };
     let case = Case::generate(0, &config, &registry).ok()?;
-    case.with_plan(Plan { finale: Vec::new(), quiet_ms: 0, ..case.plan.clone() }).ok()
+    case.with_plan(Plan { finale: Vec::new(), quiet_phase: Vec::new(), quiet_ms: 0, ..case.plan.clone() }).ok()
 }

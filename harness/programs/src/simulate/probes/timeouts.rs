@@ -62,7 +62,14 @@ pub(super) fn most_frequent_timers(timer_counts: &BTreeMap<Duration, u64>) -> Ve
 fn idle_case(registry: &Registry, time_limit: Duration) -> Option<Case> {
     let config = Config { nemesis: NONE.name.into(), time_limit, ..Config::for_first_system(registry)? };
     let case = Case::generate(0, &config, registry).ok()?;
-    case.with_plan(Plan { scripts: vec![Vec::new()], finale: Vec::new(), quiet_ms: 0, ..case.plan.clone() }).ok()
+    case.with_plan(Plan {
+        scripts: vec![Vec::new()],
+        finale: Vec::new(),
+        quiet_phase: Vec::new(),
+        quiet_ms: 0,
+        ..case.plan.clone()
+    })
+    .ok()
 }
 
 /// Returns the heartbeat period: the smallest median interval between messages on any link, counting from `from_ms`.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_core::notice;
 use netsplit_core::plan::Plan;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_core::untrusted::sanitize;
 use netsplit_processes::{CAPTURE_DIRECTORY, CapturedWrite, Cluster};
 

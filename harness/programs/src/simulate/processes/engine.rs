@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_core::recording::{MonotonicReading, Recording};
 use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{
@@ -258,7 +258,7 @@ impl Programs {
         recording.timers = state.engine.timers_set();
         recording.readings = std::mem::take(&mut state.readings);
 
-        let annotations = &mut recording.contents.annotations;
+        let annotations = &mut recording.annotations;
         annotations.search_paths = std::mem::take(&mut state.search_paths);
         annotations.program_output =
             state.nodes.iter_mut().flat_map(|node| std::mem::take(&mut node.log.lines)).collect();

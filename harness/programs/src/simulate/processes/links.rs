@@ -49,10 +49,9 @@ pub(super) struct SimulatedLinks {
 impl SimulatedLinks {
     /// Creates the links of `plan`. Host addresses are added later with `add_host`.
     pub(super) fn new(plan: &Plan) -> SimulatedLinks {
-        let latencies = plan
-            .latencies
-            .iter()
-            .flat_map(|link| both_directions(&link.a, &link.b, Duration::from_millis(link.ms).max(LOCAL_LATENCY)));
+        let latencies = plan.latencies.iter().flat_map(|link| {
+            both_directions(&link.a, &link.b, Duration::from_millis(link.ms.initial()).max(LOCAL_LATENCY))
+        });
         let has_services = plan.program_config().is_some_and(|cluster| !cluster.application.services.is_empty());
         SimulatedLinks {
             net: None,

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use console::strip_ansi_codes;
-use netsplit_core::recording::log::{now, with_host};
+use netsplit_core::recording::log_capture::{now, with_host};
 use netsplit_runtime::annotations::OutputLine;
 
 use crate::diagnosis::crashes::EXIT_WINDOW;
@@ -298,11 +298,12 @@ mod tests {
             [(long_line.repeat(320), MAX_LOG_BYTES_PER_PROGRAM + (1 << 16)), ("x".repeat(20 << 20), 3 * MAX_LINE_BYTES)]
         {
             let dir = tempfile::tempdir().unwrap();
-            let (path, log) = (dir.path().join("log"), netsplit_core::recording::log::Log::default());
+            let (path, log) = (dir.path().join("log"), netsplit_core::recording::log_capture::SharedLog::default());
             std::fs::write(&path, excessive_output + "\nfatal: out of disk").unwrap();
-            let output = netsplit_core::recording::log::capture(&log, || LogFile::new(path).describe_exit("n1", 2));
+            let output =
+                netsplit_core::recording::log_capture::capture(&log, || LogFile::new(path).describe_exit("n1", 2));
             assert_eq!(output, "its program ended with status 2: fatal: out of disk");
-            assert!((MAX_LINE_BYTES..max_bytes).contains(&log.take().len()));
+            assert!((MAX_LINE_BYTES..max_bytes).contains(&log.take().to_string().len()));
         }
     }
 }

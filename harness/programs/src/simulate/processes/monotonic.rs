@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
-use netsplit_core::recording::{MonotonicReading, log};
+use netsplit_core::recording::{MonotonicReading, log_capture};
 use netsplit_runtime::net::Net;
 use tokio::time::sleep;
 
@@ -43,8 +43,13 @@ impl Programs {
             // If the node restarted during the request, the response could be from either process.
             let answer =
                 if start_count() == incarnation { answer } else { Err("the node restarted during the request".into()) };
-            let reading =
-                MonotonicReading { name: name.clone(), node: node.clone(), incarnation, at: log::now(), answer };
+            let reading = MonotonicReading {
+                name: name.clone(),
+                node: node.clone(),
+                incarnation,
+                at: log_capture::now(),
+                answer,
+            };
             self.0.borrow_mut().readings.push(reading);
             sleep(POLL_INTERVAL).await;
         }

@@ -14,7 +14,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
-use netsplit_core::recording::{format_timestamp, log};
+use netsplit_core::recording::{format_timestamp, log_capture};
 use netsplit_processes::{Cluster, ConsoleState, Engine, Error, FileLayer, Packet, PacketKind, Program};
 
 use super::engine::{ProgramNode, Programs, ProgramsState};
@@ -82,7 +82,7 @@ impl Programs {
         };
         let (tick, mut waited) = (case.tick(), Duration::ZERO);
         loop {
-            log::set_time_between_steps(now);
+            log_capture::set_time_between_steps(now);
             self.advance_to(now).map_err(DebugError::Failed)?;
             let state = &mut *self.0.borrow_mut();
             // Time is slow on purpose, so it must not be reported.

@@ -17,7 +17,7 @@ use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
 use netsplit_core::plan::Plan;
-use netsplit_core::simulate::log;
+use netsplit_core::recording::log_capture;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{Client, Invocation, Op};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -145,10 +145,10 @@ fn update_record(record: &mut CheckRecord, command: &TestCommand, node: Option<&
                     identifiers: Vec::new(),
                 };
                 let last_held_at = record.last_held_at;
-                record.violation = Some(CheckViolation { at: log::now(), last_held_at, observation });
+                record.violation = Some(CheckViolation { at: log_capture::now(), last_held_at, observation });
             }
             record.sample = Some(format!("exit status {}", output.status));
-            record.count_evaluation(log::now(), output.is_success());
+            record.count_evaluation(log_capture::now(), output.is_success());
         }
         Err(error) => {
             record.error_count += 1;

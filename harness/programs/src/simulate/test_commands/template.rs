@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_core::plan::Plan;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_core::untrusted::sanitize;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;

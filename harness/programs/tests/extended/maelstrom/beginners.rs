@@ -1,7 +1,6 @@
 //! Tests that common beginner mistakes in a node are reported clearly, together with the node's last log lines.
 
 use netsplit_checker::Evidence;
-use netsplit_core::pipeline::Trial;
 use netsplit_core::report::Report;
 use netsplit_programs::maelstrom::Maelstrom;
 use netsplit_programs::maelstrom::options::WorkloadKind;
@@ -35,8 +34,8 @@ fn a_crash_is_reported_with_its_whole_stack_trace() {
     let (_, evidence) = trial.results.evidence().next().expect("the node crashes");
     let stack_trace: Vec<_> = evidence.steps.iter().skip_while(|step| !step.starts_with("Traceback")).collect();
     assert!(stack_trace.len() >= 9 && stack_trace[stack_trace.len() - 1] == "KeyError: 'term'", "{evidence:?}");
-    let Trial { case, recording, results } = &trial;
-    let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
+    let trial = &trial;
+    let summary = Report::new(trial).summary();
     let expected_frame_text = "The innermost stack frame is `File \"<string>\", line 2, in <lambda>`.";
     assert!(summary.iter().any(|(label, line)| *label == "Cause" && line.contains(expected_frame_text)), "{summary:?}");
 }

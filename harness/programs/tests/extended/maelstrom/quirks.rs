@@ -108,7 +108,7 @@ fn a_request_follows_every_restart() {
     for (workload, expected) in [(UniqueIds, "duplicated"), (Echo, "valid")] {
         let case = generate(workload, "none", 2, "none");
 
-        let during_load = Plan { finale: Vec::new(), ..with_crash(&case, 500, 500) };
+        let during_load = Plan { finale: Vec::new(), quiet_phase: Vec::new(), ..with_crash(&case, 500, 500) };
         assert_eq!(outcome(case.with_plan(during_load).unwrap()), expected);
 
         let mut after_load = with_crash(&case, 1500, 500);
@@ -120,7 +120,7 @@ fn a_request_follows_every_restart() {
 #[test]
 fn the_responses_of_other_nodes_do_not_test_a_restart() {
     let case = generate(UniqueIds, "none", 2, "none");
-    let mut plan = Plan { finale: Vec::new(), ..with_crash(&case, 1000, 200) };
+    let mut plan = Plan { finale: Vec::new(), quiet_phase: Vec::new(), ..with_crash(&case, 1000, 200) };
     for script in &mut plan.scripts {
         script.retain(|op| op.node != case.nodes[0] || op.at_ms < case.start_ms + 900);
     }

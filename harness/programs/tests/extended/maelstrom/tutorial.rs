@@ -23,7 +23,7 @@ fn the_tutorial_node_loses_a_message_until_it_is_fixed() {
     let (last_step, steps) = (evidence.steps.last().expect("the evidence has steps"), &evidence.steps);
     assert!(evidence.anomaly == "lost" && last_step.starts_with("No other message"), "{evidence:?}");
     assert!(steps.iter().any(|step| step.contains("but the message was lost: {\"type\":\"gossip\"")), "{evidence:?}");
-    let report = Report { case: &trial.case, recording: &trial.recording, results, replay: "", frequency: None };
+    let report = Report::new(&trial);
     let (_, cause) = report.summary().into_iter().find(|(label, _)| *label == "Cause").expect("the report has a cause");
     let event =
         |index: Option<&u64>| trial.recording.history.events().find(|entry| Some(&entry.index) == index).unwrap();

@@ -17,7 +17,6 @@ pub trait ToSocketAddrs {
     fn text(&self) -> String;
 
     /// Formats every address of a list.
-    #[doc(hidden)]
     fn texts(&self) -> Vec<String> {
         vec![self.text()]
     }

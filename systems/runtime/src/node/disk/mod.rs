@@ -15,7 +15,6 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 
-#[doc(hidden)]
 use crate::annotations::storage::Place;
 pub use simulated::{DiskFault, SimulatedDisk};
 
@@ -42,7 +41,6 @@ impl DiskError {
 }
 
 /// The storage backend of a [`Disk`]: either a simulated disk or a directory on a real disk.
-#[doc(hidden)]
 pub trait StorageBackend: Send + Sync + std::fmt::Debug {
     /// Appends to a file, which is created if it does not exist.
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
@@ -68,7 +66,6 @@ pub struct Disk(Arc<dyn StorageBackend>);
 
 impl Disk {
     /// Creates a disk that stores its files in `backend`.
-    #[doc(hidden)]
     pub fn new(backend: Arc<dyn StorageBackend>) -> Disk {
         Disk(backend)
     }

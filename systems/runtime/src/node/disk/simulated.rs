@@ -19,7 +19,6 @@ use crate::sync::Mutex;
 
 /// The faults that are active on a disk. Any combination is allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct DiskFault {
     /// The disk is full, so appends fail.
     pub full: bool,
@@ -37,7 +36,6 @@ pub struct DiskFault {
 
 /// The disk of one simulated machine, which persists across process restarts. Clones refer to the same disk.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct SimulatedDisk(Arc<Mutex<DiskState>>);
 
 #[derive(Debug, Default)]
@@ -113,7 +111,6 @@ impl SimulatedDisk {
     }
 
     /// Returns the name and the contents of each file, including data that has not been synced.
-    #[doc(hidden)]
     pub fn files(&self) -> Vec<(String, Vec<u8>)> {
         self.lock_state().tree.files().map(|(name, file)| (name.clone(), file.lock().bytes.clone())).collect()
     }

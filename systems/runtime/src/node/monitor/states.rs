@@ -95,7 +95,6 @@ impl InvariantMonitor {
     }
 
     /// Stops recording the states and the storage events.
-    #[doc(hidden)]
     pub fn discard_states(&self) {
         self.lock_state().has_discarded_changes = true;
     }
@@ -106,19 +105,16 @@ impl InvariantMonitor {
     }
 
     /// Removes and returns all recorded state changes, in order.
-    #[doc(hidden)]
     pub fn take_states(&self) -> Vec<NodeState> {
         std::mem::take(&mut self.lock_state().published_changes)
     }
 
     /// Removes and returns the annotations of the states.
-    #[doc(hidden)]
     pub fn take_annotations(&self) -> Annotations {
         std::mem::take(&mut self.lock_state().annotations)
     }
 
     /// Reports how many replicas must respond to a read and to a write.
-    #[doc(hidden)]
     pub fn report_quorum_sizes(&self, read: usize, write: usize) {
         self.lock_state().annotations.quorum_sizes = Some(QuorumSizes { read, write });
     }
@@ -133,13 +129,11 @@ impl InvariantMonitor {
     }
 
     /// Reports that the nodes exchange only gossip, whose messages have no name on the wire.
-    #[doc(hidden)]
     pub fn report_gossip(&self) {
         self.lock_state().annotations.causes.has_only_gossip = true;
     }
 
     /// Reports the role of `node` both as text and as an annotation.
-    #[doc(hidden)]
     pub fn report_role(&self, node: &Arc<str>, role: Role) {
         let text = match role.term {
             Some((term_name, term_number)) => format!("{}, {term_name} {term_number}", role.name),
@@ -150,14 +144,12 @@ impl InvariantMonitor {
     }
 
     /// Reports that `node` started, took over or stopped the supervised process `child`.
-    #[doc(hidden)]
     pub fn report_placement(&self, node: &Arc<str>, child: &str, change: PlacementChange) {
         let event = PlacementEvent { at: message_log::now(), node: node.clone(), child: child.to_owned(), change };
         self.lock_state().annotations.placements.push(event);
     }
 
     /// Reports that `node` performed a step of its protocol.
-    #[doc(hidden)]
     pub fn report_step(&self, node: &Arc<str>, step: ProtocolStep) {
         let event = ProtocolEvent { at: message_log::now(), node: node.clone(), step };
         let annotations = &mut self.lock_state().annotations;
@@ -173,7 +165,6 @@ impl InvariantMonitor {
 
 /// A handle through which one node reports its state. Clones write to the same monitor.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct StateLog {
     node: Arc<str>,
     monitor: InvariantMonitor,

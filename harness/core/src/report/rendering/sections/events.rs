@@ -386,14 +386,12 @@ fn message_events(messages: Vec<(TracedMessage<'_>, String)>) -> Vec<Event> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::Report;
     use crate::report::tests::shared_runs::LOST_WRITES;
 
     #[test]
     fn events_for_a_lost_value_extend_to_the_end_of_the_run() {
         let trial = &*LOST_WRITES;
-        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let context = ReportContext::of_trial(trial);
         // A queue checker names only the enqueue of a lost job.
         let write_op = &context.operations[0];
         let (operations, culprit) = (vec![write_op.index()], Some(write_op.index()));
@@ -412,8 +410,7 @@ mod tests {
         let mut trial = LOST_WRITES.clone();
         // Only a small run lists supporting operations.
         trial.case.plan.scripts.clear();
-        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let context = ReportContext::of_trial(&trial);
         let evidence = Evidence::default();
         let operation = supporting_operations(&context, &evidence).next().expect("the main phase has an operation");
         let (events, _) =
@@ -425,9 +422,8 @@ mod tests {
     #[test]
     fn each_node_gets_the_rows_of_its_own_faults_log_lines_and_messages() {
         let trial = &*LOST_WRITES;
-        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        let step = &case.schedule[0];
+        let context = ReportContext::of_trial(trial);
+        let step = &trial.case.schedule[0];
         let node = target_hosts(&context, step).remove(0);
         let sources = [
             Source::Fault { step_id: step.id, is_end: false },

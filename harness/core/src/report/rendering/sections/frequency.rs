@@ -25,7 +25,7 @@ pub(crate) fn section(context: &ReportContext<'_>) -> Section {
         None => "A single run does not show how often this result occurs.".to_owned(),
     };
     let mut blocks = vec![Block::Text(description)];
-    if let Some(command) = context.frequency_command {
+    if let Some(command) = context.frequency.and_then(|frequency| frequency.command) {
         blocks.extend(Block::command("To repeat these runs:", command));
     } else if let Some(command) = command {
         blocks.extend(Block::command("To measure the rate over 50 seeds:", command));

@@ -1,6 +1,6 @@
 //! The report section that describes the system's design, and how to try the fix.
 
-use crate::report::facts::attribution::{Attribution, Change};
+use crate::judge::attribution::{Attribution, Change};
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::plan_command::CommandMatch;
 use crate::report::rendering::document::{Block, Section};
@@ -20,7 +20,7 @@ pub(crate) fn section(context: &ReportContext<'_>) -> Option<Section> {
         }
         blocks.push(Block::Text(format!("Trade-off: this design gives up {}.", system.gives_up)));
     }
-    if let Some(attribution) = context.attribution() {
+    if let Some(attribution) = context.attribution {
         blocks.push(Block::Subsection("The cost of the fix".to_owned(), fix_blocks(context, attribution)));
     }
     Some(Section::new("mechanism", "How the system works", blocks))

@@ -65,7 +65,7 @@ fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     add_row("system", format!("{}: {}", case.system.name, case.system.about));
     add_row("trade-off", format!("gives up {}", case.system.gives_up));
     add_row("workload", describe_workload(context));
-    add_row("nemesis", case.nemesis.replace(',', "+"));
+    add_row("nemesis", case.nemeses_and_thresholds().replace(',', "+"));
     add_row("faults (planned, effective)", format!("{}, {effective_count}", results.effects.len()));
     if let Some(disks) = case.describe_slow_disks() {
         add_row("slow disks (whole run)", disks);

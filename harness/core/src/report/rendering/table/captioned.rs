@@ -61,6 +61,7 @@ impl CaptionedTable {
     }
 
     /// Keeps the first `max_rows` rows and counts the remaining rows as omitted.
+    #[must_use]
     pub fn truncated(mut self, max_rows: usize) -> CaptionedTable {
         self.omitted_rows += self.row_attributes.len().saturating_sub(max_rows);
         self.cells.rows.truncate(max_rows);

@@ -5,7 +5,6 @@
 
 pub mod captioned;
 pub mod sortable;
-#[doc(hidden)]
 pub mod wrapped;
 
 use console::{Alignment, measure_text_width, pad_str};
@@ -26,7 +25,6 @@ pub struct Table {
 }
 
 /// Formats a cell of a machine-readable table, in which an empty cell means unknown.
-#[doc(hidden)]
 pub fn format_or_empty(value: Option<impl ToString>) -> String {
     value.map_or_default(|value| value.to_string())
 }

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_core::plan::CLIENTS;
-use netsplit_core::recording::log;
+use netsplit_core::recording::log_capture;
 use netsplit_processes::TappedContent::{Ack, Datagram, Segment};
 use netsplit_processes::{TappedPacket, TappedSegment};
 use netsplit_runtime::annotations::checks::CHECKS_HOST;
@@ -68,7 +68,7 @@ impl SimulatedSockets {
         let Some(host_time) = turmoil::sim_elapsed() else { return Vec::new() };
         // A crash drops sockets between two steps, when the host's clock is not valid.
         let is_drop = matches!(action, SocketAction::Close | SocketAction::Abandoned);
-        let time = if is_drop { log::time_between_steps() } else { host_time };
+        let time = if is_drop { log_capture::time_between_steps() } else { host_time };
         let (client, server) = if is_server { (remote, local) } else { (local, remote) };
         let client_port = match action {
             SocketAction::Refused | SocketAction::Abandoned => self.unused_ports.next().unwrap_or_default(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_processes::{Event, Refusal};
 
 use crate::simulate::processes::engine::ProgramsState;

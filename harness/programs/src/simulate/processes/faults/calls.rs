@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_core::plan::Plan;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_nemesis::program_faults::split_partial;
 use netsplit_nemesis::{CallEffect, CallPhase, Fault};
 use netsplit_processes::{End, Event, Hosts, OpenConnection, Way};

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::exec::{self, ExecRequest, Execution};
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_core::untrusted::sanitize;
 
 use super::ProgramFaults;
+use crate::exec::{self, ExecRequest, Execution};
 
 /// The time after which a fault command is killed.
 const COMMAND_TIMEOUT: Duration = Duration::from_mins(1);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_core::plan::shutdown::DEFAULT_GRACE_MS;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_processes::Program;
 
 use crate::diagnosis::records::node_errors::SUCCESSFUL_EXIT_LABEL;

@@ -16,7 +16,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_core::plan::Plan;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use tokio::time::sleep;
 
 use super::engine::{Programs, ProgramsState};

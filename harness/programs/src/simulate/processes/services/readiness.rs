@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use netsplit_core::plan::Plan;
-use netsplit_core::recording::log::with_host;
+use netsplit_core::recording::log_capture::with_host;
 use netsplit_core::untrusted::sanitize;
 use tokio::time::{Instant, sleep};
 
