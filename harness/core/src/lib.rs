@@ -1,4 +1,5 @@
-//! The core of netsplit: generates a plan from a seed, simulates it, checks the history and shrinks failures.
+//! The core of netsplit: generates a plan from a seed, simulates it, checks the history, shrinks failures
+//! and renders reports.
 //!
 //! ```text
 //! seed ─▶ plan ─▶ simulate ─▶ check ─▶ judge ─▶ report
@@ -8,8 +9,8 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`pipeline`] | Takes one seed through every stage. Start reading here. |
-//! | `trial`, [`run_files`] | Hold a completed run, and build its output files. |
+//! | [`pipeline`] | Lists the stages of a run. Start reading here. |
+//! | `trial`, [`report`], `run_files` | Hold a completed run, explain it, and build its output files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
 //! | [`design`], [`variant`] | Declare the parameters of a system, and parse their values. |
 //! | [`hooks`] | Finds the thresholds, marks and actions in the code of a system. |
@@ -23,28 +24,15 @@
 //! | [`exhaustive`] | Plans one run for every placement of one fault. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
 //! | [`optional_step`] | Keeps a bug in shrinking or reporting from losing a verdict. |
-//! | [`deployment`] | Says what runs on the nodes, and lets another crate replace parts of these stages. |
+//! | [`deployment`] | Says what runs on the nodes, so that no stage has to ask. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
 //! | [`regressions`], [`commits`] | Replay the stored runs of earlier bugs, and record their Git commits. |
 //! | [`rerun_command`], [`notice`], [`text`], [`real_duration`] | Format commands, notices and counts, and parse time limits. |
+//! | [`untrusted`], [`suggestions`], [`date`] | Read and quote what users write. |
 //!
-//! # Link-time registration
-//!
-//! The core does not depend on the example systems, the reports or the code for real programs. Those crates register
-//! themselves at link time with [`inventory::submit!`].
-//!
-//! | Interface | Registered by | If that crate is not linked |
-//! |---|---|---|
-//! | [`config::plugin::ProgramPlugin`] | `netsplit-programs` | A plan with real programs is rejected. |
-//! | [`run_files::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
-//! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
-//! | [`netsplit_runtime::catalog::FlawedVariants`] | `netsplit-systems` | No system is known as a buggy variant. |
-//! | [`netsplit_runtime::hooks::Hook`] | Each `threshold!`, `sometimes!` and `action!` | Its system is absent too. |
-//!
-//! The plugin fills the [`deployment::Slot`] of each stage.
-//!
-//! Rust links a dependency only if the code names it, so a crate that needs only the registration has a line such as
-//! `use netsplit_report as _;`.
+//! The core does not depend on the example systems. `netsplit-systems` registers its
+//! [`Catalog`](netsplit_runtime::catalog::Catalog) at link time, so a crate that needs only that registration has the line
+//! `use netsplit_systems as _;`.
 
 pub mod builtin;
 pub mod capsule;
@@ -71,7 +59,7 @@ pub mod registry;
 pub mod regressions;
 pub mod report;
 pub mod rerun_command;
-pub mod run_files;
+mod run_files;
 pub mod selection;
 pub mod settings;
 pub mod shrink;

@@ -174,7 +174,7 @@ impl Registry {
             workloads,
             nemeses: self.0.nemeses.iter().map(apply_override).collect(),
             deployment: deployment.clone(),
-            loader: self.0.loader,
+            loader: deployment.loader(),
             ..Tables::default()
         }))
     }

@@ -5,7 +5,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`config`], [`compose`] | Read and validate config files and Compose projects. |
-//! | `config_types` | Gathers the data types of a config from `netsplit-config`. |
+//! | [`config_types`] | Defines the contents of a config as plain data. |
 //! | `requests` | Builds and sends HTTP, SQL and Redis requests, and interprets their responses. |
 //! | [`workloads`] | Implements tables such as `[registers]`, and the protocol of client programs. |
 //! | [`application`] | Implements the services, actions and checks of an application. |
@@ -14,18 +14,17 @@
 //! | `node_kinds` | Describes a config's nodes to the core, and lists their programs. |
 //! | `exec`, `stdio_protocol`, `program_output` | Request commands from the engine, and read the output of programs. |
 //!
-//! `deployment` fills the [`Slot`](netsplit_core::deployment::Slot) of each stage in the core with one of these modules:
+//! `deployment` makes a config a [`Deployment`](netsplit_core::deployment::Deployment) of the core, with these modules:
 //!
 //! | Module | Purpose |
 //! |---|---|
 //! | `plan` | Generates the faults that depend on a config. |
 //! | [`simulate`] | Advances the engine in step with the simulation, and inspects replays. |
 //! | `secrets` | Masks the project's secrets in the recording. |
+//! | [`diagnosis`], `report` | Check a recording, and explain its findings. |
 //! | `shrink` | Shrinks failures with few runs. |
 //! | [`project`] | Finds a capsule's project on this machine. |
 //! | `regressions` | Applies a regression test to the project's current config. |
-//!
-//! [`crate::diagnosis`] checks the recordings.
 
 pub mod application;
 pub mod compose;

@@ -8,15 +8,13 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Once, OnceLock};
 
-use netsplit_core::capsule::{Capsule, Provenance, Storage};
-use netsplit_core::deployment::PlannedDeployment;
+use netsplit_core::capsule::Capsule;
 use netsplit_core::recording::Recording;
 use netsplit_core::untrusted::sanitize;
 use netsplit_core::{commits, notice};
-use netsplit_processes::Engine;
 
 use crate::config_types::template::Template;
-use crate::config_types::{self, ProgramCluster, ProgramConfig, ProgramDigests, ProgramPlan};
+use crate::config_types::{self, ProgramCluster, ProgramConfig, ProgramDigests};
 use crate::diagnosis::records::crashes::format_log_section;
 
 /// The maximum number of a project's files that are looked up to recognize the project.
@@ -37,51 +35,6 @@ pub fn is_in_checkout(path: &Path) -> bool {
     let (Ok(path), Ok(cwd)) = (path.canonicalize(), Path::new(".").canonicalize()) else { return false };
     let chosen_dir = CHOSEN_PROJECT.get().and_then(|dir| dir.canonicalize().ok());
     path.parent() == Some(&cwd) || chosen_dir.is_some_and(|dir| path.starts_with(dir)) || commits::is_tracked(&path)
-}
-
-impl Storage for ProgramCluster {
-    fn config(&self) -> Option<&dyn erased_serde::Serialize> {
-        Some(self)
-    }
-
-    fn without_secrets(&self) -> Option<PlannedDeployment> {
-        Some(PlannedDeployment::new(self.without_external_values()))
-    }
-
-    fn restore(&self, capsule: &mut Capsule, path: &Path) {
-        let mut cluster = self.clone();
-        locate_project(&mut cluster, capsule, path);
-        cluster.restore_external_values();
-
-        // If this machine lacks an installed file that the run read, the programs are somewhere else here, so the run
-        // uses this machine's `PATH` values instead of the recorded ones.
-        let has_files = capsule.files.keys().map(Path::new).all(|path| path.is_relative() || path.exists());
-        if has_files && !cluster.application.is_empty() {
-            cluster.application.recorded_search_paths =
-                capsule.provenance.as_ref().map_or_default(|provenance| provenance.search_paths.clone());
-        }
-        capsule.plan.set_program_config(cluster);
-    }
-
-    fn stored_program_digests(&self) -> ProgramDigests {
-        self.without_secret_files(self.program_digests())
-    }
-
-    fn file_digests(&self, files_read: &[PathBuf]) -> ProgramDigests {
-        self.without_secret_files(file_digests(Some(self), files_read))
-    }
-
-    fn provenance(&self, recording: &Recording) -> Option<Provenance> {
-        Some(Provenance::new(recording, Engine::can_disable_aslr()))
-    }
-
-    fn log_file(&self, recording: &Recording) -> String {
-        log_with_crashes(recording)
-    }
-
-    fn approve_replays(&self) {
-        self.allow_persistently();
-    }
 }
 
 /// Returns the digests of `files_read`. The files of the checkout are keyed by their path relative to the config file's
@@ -160,7 +113,7 @@ pub fn require_external_values(capsule: &Capsule) -> Result<(), String> {
 
 /// Points `cluster`, the config of `capsule`, at the project on this machine. It stays unchanged if the project is not
 /// found.
-fn locate_project(cluster: &mut ProgramCluster, capsule: &mut Capsule, capsule_path: &Path) {
+pub(crate) fn locate_project(cluster: &mut ProgramCluster, capsule: &mut Capsule, capsule_path: &Path) {
     static NOTE: Once = Once::new();
     let (Some(recorded), Ok(cwd)) = (anchor(capsule), std::env::current_dir()) else { return };
     let found = match CHOSEN_PROJECT.get() {

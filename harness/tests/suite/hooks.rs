@@ -67,7 +67,7 @@ fn a_threshold_is_usual_unless_the_plan_or_the_name_changes_it() {
 #[test]
 fn seeds_try_every_combination_of_thresholds() {
     let combinations: BTreeSet<String> =
-        (0..40).map(|seed| generate("hooked", "thresholds", seed).plan.nemesis).collect();
+        (0..40).map(|seed| generate("hooked", "thresholds", seed).nemeses_and_thresholds()).collect();
     assert_eq!(Vec::from_iter(combinations), ["fatal=2", "fatal=2,harmless=1", "harmless=1", "none"]);
 }
 
@@ -77,7 +77,10 @@ fn shrinking_keeps_only_the_thresholds_that_a_failure_needs() {
     let signature = Signature::from_results(&trial.case, &trial.results).remove(0);
     let options = netsplit::shrink::Options::default();
 
-    assert_eq!(netsplit::shrink::shrink(trial, &signature, &options).unwrap().trial.case.nemesis, "fatal=2");
+    assert_eq!(
+        netsplit::shrink::shrink(trial, &signature, &options).unwrap().trial.case.nemeses_and_thresholds(),
+        "fatal=2"
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::{Capsule, Provenance};
-use crate::deployment::PlannedDeployment;
+use crate::deployment::{Loader, PlannedDeployment};
 use crate::recording::Recording;
 
 /// The SHA-256 of each program or file, in hexadecimal, keyed by its name.
@@ -12,8 +12,13 @@ pub type ProgramDigests = BTreeMap<String, String>;
 
 /// The part of a deployment that connects a capsule to the files of this machine.
 pub trait Storage {
-    /// Returns the config from which a [`Loader`](crate::deployment::Loader) can create the deployment.
+    /// Returns the config from which a [`Loader`] can create the deployment.
     fn config(&self) -> Option<&dyn erased_serde::Serialize> {
+        None
+    }
+
+    /// Returns the loader that can read that config.
+    fn loader(&self) -> Option<&'static dyn Loader> {
         None
     }
 

@@ -42,8 +42,8 @@ pub trait Planner {
     }
 
     /// Returns whether `nemesis` uses the seed as an index into its own list of scenarios, instead of drawing random faults.
-    fn enumerates_scenarios(&self, _nemesis: &str) -> bool {
-        false
+    fn enumerates_scenarios(&self, nemesis: &str) -> bool {
+        nemesis == APPLICATION.name
     }
 
     /// Returns whether the default duration depends on the deployment.

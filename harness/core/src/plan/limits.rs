@@ -51,6 +51,7 @@ impl Config {
         check_range("the number of nodes", self.nodes as u64, 1, MAX_NODES)?;
         check_range("the number of clients", self.clients as u64, 1, MAX_CLIENTS)?;
         check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
+        check_range("the highest latency in milliseconds", self.latency.most_ms, self.latency.least_ms, 60_000)?;
         check_range("the rate", u64::from(self.rate), 1, 100_000)?;
 
         let operation_count = u64::from(self.rate) * length_ms / 1000;

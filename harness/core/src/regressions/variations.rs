@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use crate::plan::case::Case;
 use crate::plan::{Delay, Plan};
+use crate::registry::Registry;
 
 /// The maximum number of variations, used when runs are cheap.
 const MAX_VARIATIONS: u64 = 60;
@@ -85,11 +86,11 @@ pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
             *time_ms = time_ms.saturating_add(extra_ms);
         }
         plan.length_ms += extra_ms;
-        permute_nodes(&mut plan, variation_number);
+        permute_nodes(&mut plan, &case.registry, variation_number);
         return plan;
     }
     let mut rng = labeled_rng(variation_number, "shift of a kept plan");
-    permute_nodes(&mut plan, variation_number);
+    permute_nodes(&mut plan, &case.registry, variation_number);
     add_jitter(&mut plan, &mut rng);
     extend_gaps(&mut plan, &mut rng);
     if rng.random_bool(0.5) {
@@ -151,7 +152,7 @@ pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<S
 
 /// Renames the nodes throughout the plan. Node names occur in many fields, so the renaming works on the plan's JSON
 /// form.
-fn permute_nodes(plan: &mut Plan, variation_number: u64) {
+fn permute_nodes(plan: &mut Plan, registry: &Registry, variation_number: u64) {
     let mapping = node_permutation(plan, variation_number);
     if mapping.iter().all(|(name, new_name)| name == new_name) {
         return;
@@ -159,8 +160,10 @@ fn permute_nodes(plan: &mut Plan, variation_number: u64) {
     let plan_json = serde_json::to_value(&*plan).expect("plans serialize to JSON");
     // Parsing text reuses the code that reads capsules. `from_value` would add a second copy of it to the binary.
     let renamed_json = rename_strings(plan_json, &mapping).to_string();
-    if let Ok(permuted_plan) = serde_json::from_slice::<Plan>(renamed_json.as_bytes()) {
-        *plan = Plan { nodes: plan.nodes.clone(), ..permuted_plan };
+    if let Ok(permuted_plan) = serde_json::from_slice::<Plan>(renamed_json.as_bytes())
+        && let Ok(deployment) = registry.deploy(&permuted_plan)
+    {
+        *plan = Plan { nodes: plan.nodes.clone(), deployment, ..permuted_plan };
     }
 }
 
@@ -221,7 +224,6 @@ mod tests {
 
     use super::*;
     use crate::plan::Config;
-    use crate::registry::Registry;
 
     #[test]
     fn variations_are_valid_and_keep_faults_and_operations() {

@@ -18,15 +18,17 @@
 //! | `programs` | Builds each node's command, environment and files. |
 //! | `version_manager` | Finds the programs behind the shims of pyenv and similar tools. |
 //! | `identity` | Hashes the programs so that a replay can detect changes. |
+//! | `built_in` | Reads the config of a built-in server. |
 //! | `external` | Restores the secrets that a stored config lacks. |
 //! | `migration` | Converts the configs of earlier formats. |
 //! | `trust` | Decides which programs are allowed to run on this machine. |
 //! | `real_time` | Defines the restrictions of running without the engine. |
 //! | `system` | Describes the config as a system under test, including its guarantees. |
 //!
-//! A plan contains the entire config, so a capsule can be replayed without the config file. The types that a plan
-//! stores are defined in [`crate::config_types`].
+//! A plan contains the entire config, so a capsule can be replayed without the config file. Its types are in
+//! [`config_types`](crate::config_types).
 
+mod built_in;
 mod external;
 mod file;
 mod identity;

@@ -10,6 +10,7 @@ use netsplit_core::registry::Registry;
 use netsplit_runtime::system::Level;
 
 use super::*;
+use crate::ProgramRegistry;
 use crate::config_types::{NodeProgram, ProgramCluster, RunContext};
 
 const STORE_CONFIG: &str = r#"
@@ -234,9 +235,11 @@ fn plan_embeds_its_cluster_and_round_trips_without_the_config_file() {
     assert_eq!(case.applicable_claim().level, Level::Linearizable);
     assert!(!case.has_unclaimed_faults() && case.scripts.iter().flatten().all(|planned| planned.at_ms >= 3000));
     let json = serde_json::to_string(&case.plan).expect("a plan serializes");
-    let restored_case =
-        Case::from_plan(serde_json::from_str(&json).expect("the plan deserializes"), &Registry::builtin())
-            .expect("the plan is valid");
+    let restored_case = Case::from_plan(
+        serde_json::from_str(&json).expect("the plan deserializes"),
+        &Registry::builtin().with_programs(),
+    )
+    .expect("the plan is valid");
     assert_eq!(restored_case.plan, case.plan);
     assert_eq!(restored_case.system.name, "store");
 }

@@ -1,10 +1,11 @@
 //! Gives the core the two deployments that have real programs: a config, and Rust nodes with a real Redis.
 //!
-//! The other parts of a config's [`Deployment`] are in the modules of their stages: `plan`, `shrink`, `report`,
-//! [`project`](crate::project) and `regressions`.
+//! The other parts of a config's [`Deployment`] are in the modules of their stages: `plan`, `shrink`, `report`
+//! and `regressions`.
 
 mod layout;
 mod real_redis;
+mod storage;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

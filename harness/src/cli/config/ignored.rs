@@ -4,8 +4,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{Config, Plan};
 use netsplit_programs::config_types::ProgramConfig;
 
 use super::PlanSource;
@@ -85,7 +85,8 @@ impl PlanSource {
             return false;
         }
 
-        let plan = |config| Case::generate(seed, config, &self.registry).ok().map(|case| case.plan);
+        let plan =
+            |config| Case::generate(seed, config, &self.registry).ok().map(|case| Plan { config: None, ..case.plan });
         plan(&config).is_some_and(|given_plan| Some(given_plan) == plan(&reset_config))
     }
 }

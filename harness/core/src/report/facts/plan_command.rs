@@ -2,6 +2,7 @@
 
 use crate::deployment::RunSelection;
 use crate::plan::case::Case;
+use crate::plan::{Config, to_millis};
 use crate::rerun_command::Launcher;
 
 /// How closely a command matches the reported run.
@@ -18,12 +19,24 @@ impl CommandMatch {
     /// Compares the plan with the one that its settings generate. Another version of netsplit can also generate another
     /// plan from the same seed.
     pub(super) fn of(case: &Case) -> CommandMatch {
-        let generated = case.config.as_ref().map(|config| Case::generate(case.seed, config, &case.registry));
+        let config = case.config.as_ref().filter(|config| has_size_of(case, config));
+        let generated = config.map(|config| Case::generate(case.seed, config, &case.registry));
         match generated {
             Some(Ok(generated)) if generated.plan == case.plan => CommandMatch::Exact,
             _ => CommandMatch::Approximate,
         }
     }
+}
+
+/// Returns whether `config` asks for about as much as `case` has. A small capsule must not make its report generate a
+/// huge plan.
+fn has_size_of(case: &Case, config: &Config) -> bool {
+    /// Idle periods remove operations, and some workloads ignore the rate.
+    const MAX_EXTRA_OPERATIONS: u64 = 100_000;
+
+    let length_ms = to_millis(config.time_limit);
+    let operation_count = u64::from(config.rate).saturating_mul(length_ms) / 1000;
+    operation_count <= 2 * case.scripted_op_count() as u64 + MAX_EXTRA_OPERATIONS
 }
 
 /// Returns the command with the settings of `case`, on `system` and with `seeds`.
@@ -50,11 +63,23 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::plan::Config;
+    use crate::plan::LinkLatency;
     use crate::registry::Registry;
 
     fn command_for(case: &Case) -> Option<(CommandMatch, String)> {
         Some((CommandMatch::of(case), command_line(case, "redis", "4")?))
+    }
+
+    #[test]
+    fn the_settings_in_a_capsule_are_untrusted() {
+        let config = Config { time_limit: Duration::from_secs(1), ..Config::default() };
+        let mut case = Case::generate(4, &config, &Registry::builtin()).unwrap();
+
+        let huge = Config { rate: 100_000, time_limit: Duration::from_secs(20), ..config.clone() };
+        assert!(has_size_of(&case, &config) && !has_size_of(&case, &huge));
+
+        case.plan.config = Some(Config { latency: LinkLatency { least_ms: 50, most_ms: 5 }, ..config });
+        assert_eq!(CommandMatch::of(&case), CommandMatch::Approximate);
     }
 
     #[test]

@@ -3,13 +3,14 @@
 
 use std::process::Command;
 
-use netsplit_processes::Engine;
-
-use super::{PYTHON, require_program, run_python_node};
 use netsplit_core::capsule::digest;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
+use netsplit_processes::Engine;
+use netsplit_programs::ProgramRegistry;
+
+use super::{PYTHON, require_program, run_python_node};
 
 /// The environment variable that marks the child process of the cross-process test.
 const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
@@ -35,6 +36,6 @@ fn serialized_plan_reproduces_the_digest() {
     require_program(PYTHON);
     let trial = run_python_node("lin-kv", false, 3);
     let json = serde_json::to_string(&trial.case.plan).unwrap();
-    let case = Case::from_plan(serde_json::from_str(&json).unwrap(), &Registry::builtin()).unwrap();
+    let case = Case::from_plan(serde_json::from_str(&json).unwrap(), &Registry::builtin().with_programs()).unwrap();
     assert_eq!(Trial::run(case).unwrap().results.digest, trial.results.digest);
 }
