@@ -75,7 +75,7 @@ impl Model {
 
     /// Returns the word that selects the model.
     pub fn word(self) -> &'static str {
-        self.level().map_or("durable", word)
+        self.level().map_or("durable", Level::word)
     }
 
     /// Returns the flag that selects the model, with a leading space.
@@ -90,7 +90,7 @@ impl Model {
 
     /// Returns the name of the model as a noun.
     pub fn name(self) -> &'static str {
-        self.level().map_or("durability", name)
+        self.level().map_or("durability", Level::name)
     }
 
     /// Returns the name of the model as an adjective.
@@ -113,59 +113,10 @@ impl Model {
             Level::Fifo => true,
             Level::Linearizable => LINEARIZABILITY_CHECKERS.into_iter().any(has_checker),
             Level::Serializable => has_checker("list-append"),
-            Level::Eventual => has_checker(word(level)) || CONVERGENCE_CHECKERS.into_iter().any(has_checker),
+            Level::Eventual => has_checker(level.word()) || CONVERGENCE_CHECKERS.into_iter().any(has_checker),
             // Deletes store nil a second time, so the checker cannot tell which write a read saw.
             Level::Causal if workload.needs.contains(&Offer::Delete) || workload.name == LINK_API.name => false,
-            Level::Causal | Level::Sequential | Level::Timeline => has_checker(word(level)),
-        }
-    }
-}
-
-/// Returns the word that selects a model.
-pub fn word(level: Level) -> &'static str {
-    texts(level).0
-}
-
-/// Returns the name of a consistency model as a noun.
-pub fn name(level: Level) -> &'static str {
-    texts(level).1
-}
-
-/// Defines a consistency model in one sentence, without the final period.
-pub fn definition(level: Level) -> &'static str {
-    texts(level).2
-}
-
-/// Returns the word, the name and the definition of a consistency model.
-fn texts(level: Level) -> (&'static str, &'static str, &'static str) {
-    match level {
-        Level::Linearizable => (
-            "linearizable",
-            "linearizability",
-            "Operations behave as if they ran one at a time on a single copy of the data, and each sees every write \
-             that completed before it started",
-        ),
-        Level::Sequential => (
-            "sequential",
-            "sequential consistency",
-            "All clients see the operations in the same order, but possibly with a delay",
-        ),
-        Level::Timeline => (
-            "timeline",
-            "timeline consistency",
-            "The writes to a key take effect in one order, and reads may be stale only until the cluster settles",
-        ),
-        Level::Causal => {
-            ("causal", "causal consistency", "A client that sees a write also sees every write that it depends on")
-        }
-        Level::Serializable => ("serializable", "serializability", "Transactions behave as if they ran one at a time"),
-        Level::Eventual => (
-            "eventual",
-            "eventual consistency",
-            "After writes and faults stop, all nodes converge on a state that the writes explain",
-        ),
-        Level::Fifo => {
-            ("FIFO", "FIFO order", "Messages from one node to another may be lost, but they never arrive out of order")
+            Level::Causal | Level::Sequential | Level::Timeline => has_checker(level.word()),
         }
     }
 }
@@ -180,14 +131,6 @@ pub fn parse(text: &str) -> Result<Model, String> {
         let text: String = text.escape_debug().take(40).collect();
         format!("unknown model `{text}`{}; choose one of {}", did_you_mean(&text, words.into_iter()), words.join(", "))
     })
-}
-
-/// Returns whether a system that guarantees `level` also guarantees `other`.
-pub fn implies(level: Level, other: Level) -> bool {
-    level == other
-        || level == Level::Linearizable
-        || level != Level::Fifo && other == Level::Eventual
-        || level == Level::Sequential && other == Level::Causal
 }
 
 #[cfg(test)]

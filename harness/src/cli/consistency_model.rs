@@ -12,7 +12,7 @@ use netsplit_checker::verdict::catch_panic;
 use netsplit_checker::{Cause, Checker, History, Verdict, divergence, linearizable};
 use netsplit_core::judge::assessment::{Assessment, Counts};
 use netsplit_core::judge::decide::Untested;
-use netsplit_core::model::{self, Model};
+use netsplit_core::model::Model;
 use netsplit_core::report::assessment_text::describe_lost_writes;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
@@ -41,9 +41,7 @@ pub(super) fn find_model(level: Level, history: &History) -> Option<String> {
 
         match level {
             Level::Linearizable if linearizable::NAMES.contains(&data_type) => Some(data_type.to_owned()),
-            Level::Sequential | Level::Causal if inference::fits(REGISTER, history) => {
-                Some(model::word(level).to_owned())
-            }
+            Level::Sequential | Level::Causal if inference::fits(REGISTER, history) => Some(level.word().to_owned()),
             _ => None,
         }
     })

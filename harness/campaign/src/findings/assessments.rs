@@ -92,7 +92,7 @@ impl Assessments {
         let mut lines = Vec::new();
         for (system, assessment) in self.of_systems(outcome) {
             let has_lost_writes = assessment.counts.as_ref().is_some_and(|counts| counts.lost_writes > 0);
-            let is_in_table = assessment.guarantees().contains(&model::name(Level::Linearizable));
+            let is_in_table = assessment.guarantees().contains(&Level::Linearizable.name());
             if !is_in_table || has_lost_writes || assessment_text::has_unreported_violation(assessment) {
                 let rows = assessment_text::anomaly_rows(assessment).into_iter();
                 lines.extend(rows.map(|(label, result)| format!("{system}: {label}: {result}")));

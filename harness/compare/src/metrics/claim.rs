@@ -2,7 +2,6 @@
 
 use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::judge::guarantee::Guarantee;
-pub(crate) use netsplit_core::model::word as level_name;
 use netsplit_runtime::system::Level;
 
 use crate::pipeline::Trial;
@@ -38,8 +37,8 @@ impl CheckedClaim {
             _ if case.runs_actions() => "its own rules",
             // Every checker of an eventually consistent system tests a form of convergence.
             Some(Guarantee { level: None, name, .. }) if level != Level::Eventual => name,
-            Some(_) => level_name(level),
-            None if level == Level::Causal => level_name(level),
+            Some(_) => level.word(),
+            None if level == Level::Causal => level.word(),
             None => "its own checks",
         };
         CheckedClaim {

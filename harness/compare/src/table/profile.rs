@@ -12,7 +12,7 @@ use crate::inputs::regions::Placement;
 use crate::inputs::{ComparedSystem, ComparisonSettings};
 use crate::judge::Overall;
 use crate::metrics::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
-use crate::metrics::claim::{CheckedClaim, Observed, level_name};
+use crate::metrics::claim::{CheckedClaim, Observed};
 use crate::metrics::observation::Observation;
 use crate::metrics::staleness::Curve;
 use crate::plans::{Run, Scenario};
@@ -151,7 +151,7 @@ impl Profile {
             _ if self.all_anomalies().any(|anomaly| anomaly.name == LOST_WRITE && !is_declared(anomaly)) => "none",
             Observed::NotRefuted if claim.is_disclaimed || self.has_deliberate_bug() => "unknown",
             Observed::NotRefuted => &claim.name,
-            _ if has_converged && is_only_stale && claim.level < Level::Eventual => level_name(Level::Eventual),
+            _ if has_converged && is_only_stale && claim.level < Level::Eventual => Level::Eventual.word(),
             _ => "none",
         }
     }

@@ -16,7 +16,7 @@ use super::sightings::{Cause, Sightings, orders_writes};
 use super::situations::SituationRow;
 use crate::inputs::Situation;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
-use crate::metrics::claim::{Observed, level_name};
+use crate::metrics::claim::Observed;
 use crate::metrics::observation::Observation;
 use crate::statistics::Estimate;
 
@@ -220,13 +220,13 @@ impl Scorecard {
     /// Returns whether the design claims linearizability, but only the clocks keep its reads fresh.
     pub(crate) fn needs_clocks_for_reads(&self) -> bool {
         matches!(&self.guarantee, Guarantee::Holds { name, needs_clocks: true, .. }
-            if name == level_name(Level::Linearizable))
+            if name == Level::Linearizable.word())
     }
 
     /// Returns whether the design claims linearizability under all injected faults, and no run contradicts that.
     pub(crate) fn is_linearizable(&self) -> bool {
         matches!(&self.guarantee, Guarantee::Holds { name, excluded_faults, .. }
-            if name == level_name(Level::Linearizable) && excluded_faults.is_empty())
+            if name == Level::Linearizable.word() && excluded_faults.is_empty())
     }
 }
 
@@ -257,11 +257,11 @@ pub(crate) const PING_COUNTER: &str = "ping counter";
 fn guarantee(profile: &Profile, lost_writes: &Sightings, stale_reads: &Sightings) -> Guarantee {
     let Some(claim) = profile.claim() else { return Guarantee::Unchecked };
     let excluded_faults = profile.excluded_faults();
-    let is_linearizable = claim.name == level_name(Level::Linearizable);
+    let is_linearizable = claim.name == Level::Linearizable.word();
     // The metrics can find what a checker could not decide.
     let has_anomalies = lost_writes.is_ordinary() || stale_reads.is_ordinary();
     let is_contradicted = is_linearizable && has_anomalies && excluded_faults.is_empty();
-    let converges = profile.consistency() == level_name(Level::Eventual);
+    let converges = profile.consistency() == Level::Eventual.word();
     let refuted = Guarantee::Refuted { converges };
     match profile.observed() {
         Observed::Inconclusive => Guarantee::Unchecked,
@@ -287,7 +287,7 @@ fn remaining_guarantee(profile: &Profile, tested_name: &str, converges: bool) ->
         let mut excluded_faults = BASELINE_FAULTS.iter().copied().filter(|family| !claim.under.contains(family));
         let excluded_fault = excluded_faults.next();
         if excluded_faults.next().is_none() {
-            return Guarantee::TradedAway { name: level_name(claim.level).to_owned(), excluded_fault, converges };
+            return Guarantee::TradedAway { name: claim.level.word().to_owned(), excluded_fault, converges };
         }
     }
     Guarantee::TradedAway { name: format!("less than {tested_name}"), excluded_fault: None, converges }

@@ -10,7 +10,7 @@ use netsplit_workloads::set_rmw::SET_RMW;
 use serde::{Deserialize, Serialize};
 
 use super::claims::{declared_loss_reasons, intended_claims};
-use crate::model::{self, Model};
+use crate::model::Model;
 use crate::plan::case::Case;
 use crate::plan::default_mix::{can_confirm, describe_untestable_model, is_ping_pong_or_shortener};
 
@@ -125,7 +125,7 @@ impl Contract {
     /// Returns whether the design guarantees `model`.
     pub(super) fn basis_of(&self, model: Model) -> Basis {
         self.basis_if(match model {
-            Model::Consistency(level) => model::implies(self.level, level),
+            Model::Consistency(level) => self.level.implies(level),
             Model::Durable => {
                 matches!(self.level, Level::Linearizable | Level::Serializable | Level::Timeline)
                     || self.loss_reasons.as_ref().is_some_and(Vec::is_empty)

@@ -3,7 +3,6 @@
 use netsplit_runtime::system::Level;
 
 use super::CheckerResult;
-use crate::model;
 use crate::plan::case::Case;
 
 /// A property that a checker tests.
@@ -149,6 +148,6 @@ impl Guarantee {
 
     /// Returns the guarantee of a consistency model.
     pub fn from_level(level: Level) -> Guarantee {
-        Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::definition(level)) }
+        Guarantee { level: Some(level), ..Guarantee::new(level.name(), level.definition()) }
     }
 }

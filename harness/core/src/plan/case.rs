@@ -19,7 +19,7 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
 use crate::deployment::{ClientRun, NodeKind, PlannedDeployment};
 use crate::hooks::Hooks;
-use crate::model::{self, Model};
+use crate::model::Model;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
 use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
@@ -208,7 +208,7 @@ impl Case {
 
     /// Returns whether the chosen model may demand more than the system claims.
     pub fn has_stricter_model(&self) -> bool {
-        self.checked_model().level().is_none_or(|level| !model::implies(self.claimed_level(), level))
+        self.checked_model().level().is_none_or(|level| !self.claimed_level().implies(level))
     }
 
     /// Returns the model that the system claims for this run.

@@ -71,7 +71,7 @@ impl ProgramCluster {
         let tolerated_faults: &[&str] =
             tolerated_faults.filter(|family| self.supports_fault_family(family)).collect::<Vec<_>>().leak();
         let built_in_server = self.built_in_server();
-        let consistency_level = self.maelstrom.as_ref().map_or(self.promises.level(), Maelstrom::consistency_level);
+        let consistency_level = self.maelstrom.as_ref().map_or(self.promises, Maelstrom::consistency_level);
         let claim = Claim { level: consistency_level, under: tolerated_faults, weakened: false };
         let default_description = match &self.maelstrom {
             Some(_) => "a program that implements the Maelstrom protocol",

@@ -176,8 +176,8 @@ pub struct ProgramCluster {
     #[serde(default, skip_serializing_if = "is_unset")]
     pub real_time: bool,
     /// The consistency model that the system guarantees.
-    #[serde(default)]
-    pub promises: ConsistencyGuarantee,
+    #[serde(default, deserialize_with = "deserialize_promise")]
+    pub promises: Level,
     /// The fault families under which the guarantee holds. Defaults to the families that every system must tolerate.
     #[serde(default, skip_serializing_if = "is_unset")]
     pub tolerates: Option<Vec<String>>,
@@ -247,37 +247,15 @@ impl ProgramCluster {
     }
 }
 
-/// The consistency model that a cluster guarantees.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum ConsistencyGuarantee {
-    /// Every operation appears to take effect at one instant between its invocation and its completion.
-    #[default]
-    Linearizable,
-    /// Operations appear to take effect in a single order that is consistent with the order of each process.
-    Sequential,
-    /// The writes to each object take effect in a single order, but a read may return an earlier state of the object.
-    Timeline,
-    /// Every client observes causes before their effects.
-    Causal,
-    /// Transactions appear to run one at a time.
-    Serializable,
-    /// Replicas that have received the same updates have the same state.
-    Eventual,
-}
+/// Reads a consistency model that the request tables can test.
+fn deserialize_promise<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Level, D::Error> {
+    const WORDS: &[&str] = &["linearizable", "sequential", "timeline", "causal", "serializable", "eventual"];
 
-impl ConsistencyGuarantee {
-    /// Returns the consistency level that the checkers test.
-    pub fn level(self) -> Level {
-        match self {
-            ConsistencyGuarantee::Linearizable => Level::Linearizable,
-            ConsistencyGuarantee::Sequential => Level::Sequential,
-            ConsistencyGuarantee::Timeline => Level::Timeline,
-            ConsistencyGuarantee::Causal => Level::Causal,
-            ConsistencyGuarantee::Serializable => Level::Serializable,
-            ConsistencyGuarantee::Eventual => Level::Eventual,
-        }
+    let word = String::deserialize(deserializer)?;
+    if !WORDS.contains(&word.as_str()) {
+        return Err(serde::de::Error::unknown_variant(&word, WORDS));
     }
+    Level::deserialize(serde::de::IntoDeserializer::into_deserializer(word))
 }
 
 /// A timeout after which a server reacts to a fault.

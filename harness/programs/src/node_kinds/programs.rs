@@ -104,7 +104,7 @@ impl NodeKind for &ProgramCluster {
 
     fn settle_time_for(&self, model: Level) -> Option<Duration> {
         // The settle time of the config already suits its own guarantee.
-        convergence_time(self, model).filter(|_| convergence_time(self, self.promises.level()).is_none())
+        convergence_time(self, model).filter(|_| convergence_time(self, self.promises).is_none())
     }
 
     fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {

@@ -10,6 +10,7 @@ use std::time::Duration;
 use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::system::Level;
 use netsplit_workloads::Op;
 use serde_json::Value as Json;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -17,7 +18,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::route::{AttemptError, RedirectTarget, Retry, Routes};
 use super::table_request::{Connections, Payload, RequestStep};
 use super::{Credentials, RequestPurpose, Values, to_plain_text};
-use crate::config_types::{ConsistencyGuarantee, ProgramCluster, Request};
+use crate::config_types::{ProgramCluster, Request};
 
 /// The maximum number of redirects to follow. Without a limit, two nodes that each consider the other the leader would
 /// bounce a request until it times out.
@@ -80,7 +81,7 @@ impl Requester {
         let routes = Rc::new(Routes::new(cluster, run.nodes));
 
         let mut requester = Requester::new(net, cluster.port, run.request_timeout);
-        requester.connections.allows_deferred_writes = cluster.promises == ConsistencyGuarantee::Eventual;
+        requester.connections.allows_deferred_writes = cluster.promises == Level::Eventual;
         requester.connections.cluster_routes = Some(routes.clone());
         Requester { routes, ..requester }
     }

@@ -2,49 +2,15 @@
 //! [`description`] module explains how a system fails.
 
 pub mod description;
+mod level;
 mod loss;
 pub mod parameters;
 
 use crate::node::{Node, NodeFuture};
 use crate::redis::aof::TornTransactionPolicy;
 use crate::system::description::SystemDescription;
+pub use level::Level;
 pub use loss::LossReason;
-
-/// A consistency model that a system claims or provides.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Level {
-    /// Every operation appears to take effect at one instant between its invocation and its completion.
-    #[default]
-    Linearizable,
-    /// All operations appear to take effect in a single order that respects the order of each process.
-    Sequential,
-    /// The writes to an object take effect in a single order, but a read may return an earlier state.
-    Timeline,
-    /// A process that observes an operation also observes every operation that it depends on.
-    Causal,
-    /// Transactions appear to run one at a time.
-    Serializable,
-    /// Nodes that have received the same updates return the same state.
-    Eventual,
-    /// Messages from one node to another arrive in order (PRAM for each pair of nodes).
-    Fifo,
-}
-
-impl Level {
-    /// Returns the model's name for use in a sentence, such as `linearizable`.
-    pub fn description(self) -> &'static str {
-        match self {
-            Level::Linearizable => "linearizable",
-            Level::Sequential => "sequentially consistent",
-            Level::Timeline => "timeline consistent",
-            Level::Causal => "causally consistent",
-            Level::Serializable => "serializable",
-            Level::Eventual => "eventually consistent",
-            Level::Fifo => "in order for each pair",
-        }
-    }
-}
 
 /// The fault families that every system must tolerate unless its claims state otherwise. They cover all kinds of
 /// partitions, slow links, faults that affect individual messages, pauses, crashes, power loss and clock skew.

@@ -227,7 +227,7 @@ fn push_check(checks: &mut Vec<Check>, check: Check) {
 /// Returns the name under which a result at `level` is listed. All forms of convergence are listed as eventual consistency.
 fn row_name<'g>(level: Level, result: &CheckerResult, guarantee: &'g Guarantee) -> &'g str {
     if level == Level::Eventual && model::CONVERGENCE_CHECKERS.contains(&result.checker.as_str()) {
-        return model::name(Level::Eventual);
+        return Level::Eventual.name();
     }
     &guarantee.name
 }

@@ -4,7 +4,6 @@ use super::formatting::{format_list, truncate};
 use crate::judge::Overall;
 use crate::judge::assessment::Basis;
 use crate::judge::guarantee::Guarantee;
-use crate::model;
 use crate::report::facts::context::ReportContext;
 
 /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's first
@@ -41,10 +40,7 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
             format!(" {system} does not guarantee this {}.", describe_fault_condition(&families))
         }
         Basis::NotGuaranteed if case.has_stricter_model() && !context.is_outside_guarantees() => {
-            format!(
-                " This test asks for more than {system} guarantees, which is {}.",
-                model::name(case.claimed_level())
-            )
+            format!(" This test asks for more than {system} guarantees, which is {}.", case.claimed_level().name())
         }
         Basis::NotGuaranteed if has_known_design => format!(" This test asks for more than {system} guarantees."),
         Basis::NotGuaranteed => {

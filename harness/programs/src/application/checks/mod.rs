@@ -148,7 +148,7 @@ pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_
 
     if !cluster.application.always.is_empty() || !cluster.application.eventually.is_empty() {
         cluster.quiet = DELAYED_WORK_TIME;
-    } else if let Some(time) = convergence_time(cluster, cluster.promises.level()) {
+    } else if let Some(time) = convergence_time(cluster, cluster.promises) {
         cluster.quiet = time;
     }
 }

@@ -3,7 +3,6 @@
 
 use netsplit_runtime::system::Level;
 
-use crate::model::{definition, name};
 use crate::report::facts::context::ReportContext;
 use crate::report::rendering::document::{Block, Section};
 use crate::report::sentences::{formatting, guarantee};
@@ -18,10 +17,10 @@ const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Lev
 pub(crate) fn section(context: &ReportContext<'_>) -> Option<Section> {
     let level = guarantee::for_run(context).level?;
     let rank = MODEL_HIERARCHY.iter().position(|candidate| *candidate == level);
-    let names = MODEL_HIERARCHY.map(name);
+    let names = MODEL_HIERARCHY.map(Level::name);
     let weaker_models = rank.map_or(&[][..], |rank| &names[rank + 1..]);
     let stronger_models = &names[..rank.unwrap_or(0)];
-    let mut lines = vec![format!("{}.", definition(level))];
+    let mut lines = vec![format!("{}.", level.definition())];
     if !weaker_models.is_empty() {
         lines.push(format!("It implies {}.", formatting::format_list(weaker_models)));
     }
@@ -30,7 +29,7 @@ pub(crate) fn section(context: &ReportContext<'_>) -> Option<Section> {
     }
     lines.extend(comparison_note(level).map(str::to_owned));
     let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
-    Some(Section::new("model", format!("Consistency model: {}", name(level)), blocks).collapsed())
+    Some(Section::new("model", format!("Consistency model: {}", level.name()), blocks).collapsed())
 }
 
 /// Compares a model with related models. Returns `None` for the models in [`MODEL_HIERARCHY`].
