@@ -111,7 +111,7 @@ async fn highest_bid(client: &Client, node: &Arc<str>, op: &Op) -> Result<Option
 async fn announce_winner(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
     let alias = format!("sold-{}", op.key());
     // Nothing changes until the claim is sent, so an earlier error is a definite failure.
-    let to_definite_failure = |error: CallError| CallError::Refused(error.to_string());
+    let to_definite_failure = |error: CallError| CallError::Refused(error.describe());
     if let Some(winner_url) = LinkClient::new(client).follow(node, &alias).await.map_err(to_definite_failure)? {
         return Ok(parse_amount(&winner_url));
     }

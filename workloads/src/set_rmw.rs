@@ -68,7 +68,7 @@ async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpResult {
         "add" => {
             // If the read fails, nothing was written, regardless of the outcome of the read.
             let current_url =
-                read_set_url(&mut client, node, op).await.map_err(|error| CallError::NotSent(error.to_string()))?;
+                read_set_url(&mut client, node, op).await.map_err(|error| CallError::NotSent(error.describe()))?;
             let separator = if current_url.ends_with('?') { "" } else { "," };
             require_success(
                 &client.retarget(node, op.key(), &format!("{current_url}{separator}{}", op.arg(0))).await?,

@@ -3,13 +3,13 @@
 //! Any code on the run's thread can call [`spawn`]. The command starts after the current simulation step, and its
 //! result is available after the step in which it ends.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 pub(crate) use netsplit_processes::InputFile;
+use netsplit_runtime::context::RunContext;
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::TryRecvError;
 
@@ -186,16 +186,14 @@ impl Future for Execution {
 /// A command that has not started yet, and the channel for its result.
 pub(super) type QueuedCommand = (ExecRequest, oneshot::Sender<ExecResult>);
 
-thread_local! {
-    /// The commands that start after the current step, or `None` if the run cannot run commands. Each run has its own
-    /// thread.
-    static QUEUE: RefCell<Option<Vec<QueuedCommand>>> = const { RefCell::new(None) };
-}
+/// The commands that start after the current step, or `None` if the run cannot run commands.
+#[derive(Default)]
+struct Queue(Option<Vec<QueuedCommand>>);
 
 /// Starts a command after the current simulation step.
 pub(crate) fn spawn(request: ExecRequest) -> Execution {
     let (result_tx, result_rx) = oneshot::channel();
-    QUEUE.with_borrow_mut(|queue| {
+    RunContext::with_extension(|Queue(queue)| {
         // Without a queue, the sender is dropped, and the result is `ExecError::Unsupported`.
         if let Some(queue) = queue {
             queue.push((request, result_tx));
@@ -211,12 +209,12 @@ pub(crate) async fn run(request: ExecRequest) -> ExecResult {
 
 /// Lets the current thread's run accept commands.
 pub(crate) fn open_queue() {
-    QUEUE.set(Some(Vec::new()));
+    RunContext::with_extension(|Queue(queue)| *queue = Some(Vec::new()));
 }
 
 /// Returns the commands that were requested since the last call, in order.
 pub(crate) fn take_queued() -> Vec<QueuedCommand> {
-    QUEUE.with_borrow_mut(|queue| queue.as_mut().map_or_default(std::mem::take))
+    RunContext::with_extension(|Queue(queue)| queue.as_mut().map_or_default(std::mem::take))
 }
 
 #[cfg(test)]

@@ -161,7 +161,7 @@ pub struct Annotations {
     /// The classified errors, keyed by the `error` field of history events.
     pub errors: BTreeMap<String, ErrorDetails>,
     /// The reasons behind the texts of errors.
-    pub failure_reasons: failures::FailureReasons,
+    pub failures: failures::Failures,
     /// The roles that built-in systems reported, keyed by the text in the node state.
     pub roles: BTreeMap<String, Role>,
     /// The version numbers of stored values, keyed by the index of the node state that reports the value.

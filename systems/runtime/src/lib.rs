@@ -15,10 +15,11 @@
 //! | `clients` | The HTTP clients that the built-in workloads use |
 //! | `annotations` | Typed facts about the errors and node states in a recording |
 //! | `causes` | The operation and the message that led to each message and each change of state |
+//! | `context` | The state of the run on the current thread |
 //! | `platform` | The errors, platform checks and TCP timers that the simulator shares with the engine for real programs |
 //! | `sync` | A mutex whose `lock` returns the guard directly |
 //!
-//! The last six modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
+//! The last seven modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
 //!
 //! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the wall
 //! clock, the disk and the network only through [`node::Node`] or [`drop_in`]. Its timers come from `tokio::time`,
@@ -28,6 +29,7 @@ pub mod annotations;
 pub mod catalog;
 pub mod causes;
 pub mod clients;
+pub mod context;
 pub mod drop_in;
 pub mod hooks;
 pub mod net;

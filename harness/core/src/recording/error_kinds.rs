@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_runtime::annotations::failures::ERRORS;
 pub use netsplit_runtime::annotations::{ErrorDetails, ErrorKind};
+use netsplit_runtime::context::RunContext;
 use netsplit_runtime::net::call::CallError;
 
 /// The classified errors of a run, keyed by the `error` field of history events.
@@ -11,8 +11,7 @@ pub type ErrorKinds = BTreeMap<String, ErrorDetails>;
 
 /// Records the kind of `error` and returns the error.
 pub fn record_error_kind(kind: ErrorKind, error: CallError) -> CallError {
-    let (CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason)) = &error;
-    let details = ErrorDetails { kind, reason: reason.clone() };
-    ERRORS.with_borrow_mut(|errors| errors.kinds.insert(error.to_string(), details));
+    let details = ErrorDetails { kind, reason: error.reason().to_owned() };
+    RunContext::with(|context| context.errors.borrow_mut().kinds.insert(error.to_string(), details));
     error
 }

@@ -1,10 +1,10 @@
 //! Collects the log of a run: the `tracing` output of every node, with simulated timestamps.
 
-use std::cell::{Cell, RefCell};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use netsplit_runtime::context::RunContext;
 use netsplit_runtime::node::pause::PauseGate;
 use tracing::{Level, Metadata};
 use tracing_subscriber::filter::{LevelFilter, ParseError, Targets};
@@ -89,33 +89,26 @@ pub fn capture<T>(log: &SharedLog, body: impl FnOnce() -> T) -> T {
     tracing::subscriber::with_default(subscriber, body)
 }
 
-thread_local! {
-    /// The current time between two simulation steps, when turmoil's clock is unavailable because no host is running.
-    static TIME_BETWEEN_STEPS: Cell<Duration> = const { Cell::new(Duration::ZERO) };
-    /// The host that log lines are attributed to when they are not emitted by one of that host's tasks.
-    static HOST_OVERRIDE: RefCell<Option<Arc<str>>> = const { RefCell::new(None) };
-}
-
 /// Sets the timestamp for lines that are logged between two simulation steps, such as fault events.
 pub fn set_time_between_steps(now: Duration) {
-    TIME_BETWEEN_STEPS.set(now);
+    RunContext::with(|context| context.time_between_steps.set(now));
 }
 
 /// Returns the simulated time at the most recent boundary between two steps.
 pub fn time_between_steps() -> Duration {
-    TIME_BETWEEN_STEPS.get()
+    RunContext::with(|context| context.time_between_steps.get())
 }
 
 /// Returns the simulated time, both during a step and between steps.
 pub fn now() -> Duration {
-    turmoil::sim_elapsed().unwrap_or_else(|| TIME_BETWEEN_STEPS.get())
+    turmoil::sim_elapsed().unwrap_or_else(time_between_steps)
 }
 
 /// Runs `body`, and attributes the lines that it logs to `host`.
 pub fn with_host(host: &str, body: impl FnOnce()) {
-    let previous_host = HOST_OVERRIDE.replace(Some(host.into()));
+    let previous_host = RunContext::with(|context| context.log_host.replace(Some(host.into())));
     body();
-    HOST_OVERRIDE.set(previous_host);
+    RunContext::with(|context| context.log_host.replace(previous_host));
 }
 
 impl<'a> MakeWriter<'a> for SharedLog {
@@ -144,7 +137,7 @@ impl io::Write for EventWriter<'_> {
         }
 
         let time = Duration::from_millis(u64::try_from((now().as_micros() + 500) / 1000).unwrap_or(u64::MAX));
-        let host = HOST_OVERRIDE.with_borrow(Clone::clone).or_else(PauseGate::current_host);
+        let host = RunContext::with(|context| context.log_host.borrow().clone()).or_else(PauseGate::current_host);
         let text = escape_within_line(&String::from_utf8_lossy(bytes.strip_suffix(b"\n").unwrap_or(bytes)));
         buffer.log.entries.push(Entry::Event { time, host, level: self.level, text });
 

@@ -248,7 +248,7 @@ impl ClientTask {
             }
         };
 
-        let error = result.err().map(|error| error.to_string());
+        let error = result.err().map(|error| error.describe());
         let status = match &error {
             Some(error) if !is_refusal(&value) => Err(error.clone()),
             _ => Ok(()),

@@ -94,9 +94,9 @@ impl RunState {
         annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
         annotations.causes.blockages = link_conditions.take_blockages();
         annotations.causes.lost_segments = link_conditions.take_lost_segments();
-        let errors = failures::ERRORS.take();
+        let errors = failures::RecordedErrors::take();
         annotations.errors = errors.kinds;
-        annotations.failure_reasons = errors.reasons;
+        annotations.failures = errors.failures;
         let disks = self.hosts.disks().into_iter();
         annotations.storage.disk_writes = disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
         annotations.storage.is_incomplete |= annotations.storage.disk_writes.len() < self.hosts.machines.len();

@@ -131,7 +131,7 @@ fn render_operation(
             small { (wording::seconds(sent_ms)) } " " (operation.node()) ": " (request) " "
             b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
             @if let Some(error) = operation.completion().and_then(|completion| completion.error) {
-                " " small.response { "(" (context.failure_reason(error).map_or(error.to_owned(), |(_, reason)| reason.to_string())) ")" }
+                " " small.response { "(" (context.failure(error).map_or(error.to_owned(), |failure| failure.reason.to_string())) ")" }
             }
         }
     }

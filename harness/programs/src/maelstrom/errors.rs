@@ -75,7 +75,7 @@ mod tests {
         let errors = (-1..1100).map(|number| (number, RequestError::from_message(number, "why: error 5: not")));
         let mut definite_codes = Vec::new();
         for (number, RequestError { error, .. }) in errors {
-            let kind = netsplit_runtime::annotations::failures::ERRORS.take().kinds[&error.to_string()].kind;
+            let kind = netsplit_runtime::annotations::failures::RecordedErrors::take().kinds[&error.to_string()].kind;
             assert_eq!(kind == ErrorKind::Mismatch, matches!(number, 20 | 22));
             definite_codes.extend(matches!(error, CallError::Refused(_)).then_some(number));
         }

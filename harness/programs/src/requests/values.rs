@@ -269,7 +269,7 @@ mod tests {
             decode_list(Some(json!({ "items": [1], "n": 1 }))).unwrap_err(),
             decode_list(Some(json!([{ "id": 1, "v": 2 }]))).unwrap_err(),
         ];
-        let error_kinds = netsplit_runtime::annotations::failures::ERRORS.take().kinds;
+        let error_kinds = netsplit_runtime::annotations::failures::RecordedErrors::take().kinds;
         for error in errors.map(|error| error.to_string()) {
             assert!(error_kinds[&error].kind == ErrorKind::Unreadable && error.contains("`value = "), "{error}");
         }
@@ -281,7 +281,7 @@ mod tests {
         assert_eq!(error, undecodable_response_error(&WireError::TooDeep));
         let error = decode_list(Some(vec![1; MAX_ELEMENTS + 1].into())).unwrap_err();
         assert_eq!(
-            netsplit_runtime::annotations::failures::ERRORS.take().kinds[&error.to_string()].kind,
+            netsplit_runtime::annotations::failures::RecordedErrors::take().kinds[&error.to_string()].kind,
             ErrorKind::Oversized
         );
         assert_eq!(error, undecodable_response_error(&WireError::TooManyElements));

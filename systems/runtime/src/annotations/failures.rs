@@ -1,12 +1,13 @@
 //! The reasons for which requests fail.
 //!
 //! A node sends its client an error as text. That text is part of the digest, so it can neither become a type nor be
-//! reworded. The code that writes the text therefore also records a [`FailureReason`] for it, and reports look that up.
+//! reworded. The code that writes the text therefore also records a [`FailureReason`] for it, and each layer that adds
+//! to the text passes the reason on.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use super::ErrorDetails;
+use crate::context::RunContext;
 
 /// Why a request failed. The `Display` form is meant for a reader who does not know the code.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -44,30 +45,44 @@ impl FailureReason {
     /// Records this reason as the meaning of `text`, and returns the text.
     pub fn sent_as(self, text: impl Into<String>) -> String {
         let text = text.into();
-        // A real server never ends its run, so its table would grow without a bound.
-        if turmoil::in_simulation() {
-            ERRORS.with_borrow_mut(|errors| {
-                errors.reasons.0.entry(text.clone()).or_insert(self);
-            });
-        }
+        record(&text, |_| Some(Failure { reason: self, words: text.clone() }));
         text
     }
 }
 
-/// The reasons of one run, keyed by their texts.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FailureReasons(BTreeMap<String, FailureReason>);
-
-impl FailureReasons {
-    /// Returns the reason for an error in the history, and the part of the error that it explains.
-    ///
-    /// Each layer that passes an error on adds text around it, so the longest text belongs to the outermost reason.
-    pub fn find(&self, error: &str) -> Option<(&str, &FailureReason)> {
-        let included = self.0.iter().filter(|(text, _)| error.contains(*text));
-        let best = included.max_by_key(|(text, reason)| (!matches!(reason, FailureReason::Unexplained(_)), text.len()));
-        best.map(|(text, reason)| (text.as_str(), reason))
-    }
+/// Records that `outer`, which passes the error `inner` on, has the same reason. Returns `outer`.
+pub(crate) fn pass_on(inner: &str, outer: String) -> String {
+    record(&outer, |failures| failures.get(inner).cloned());
+    outer
 }
+
+/// Records the meaning of `text`, unless it has one.
+fn record(text: &str, meaning: impl FnOnce(&Failures) -> Option<Failure>) {
+    // A real server never ends its run, so its table would grow without a bound.
+    if !turmoil::in_simulation() {
+        return;
+    }
+    RunContext::with(|context| {
+        let failures = &mut context.errors.borrow_mut().failures;
+        if !failures.contains_key(text)
+            && let Some(failure) = meaning(failures)
+        {
+            failures.insert(text.to_owned(), failure);
+        }
+    });
+}
+
+/// The meaning of an error's text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// Why the request failed.
+    pub reason: FailureReason,
+    /// The part of the text that states the reason. The rest comes from the code that passed the error on.
+    pub words: String,
+}
+
+/// The failures of one run, keyed by their whole texts.
+pub type Failures = BTreeMap<String, Failure>;
 
 /// What a run has recorded about its errors.
 #[derive(Default)]
@@ -75,31 +90,45 @@ pub struct RecordedErrors {
     /// The errors that checks distinguish, keyed by the `error` field of history events.
     pub kinds: BTreeMap<String, ErrorDetails>,
     /// The reasons that reports show.
-    pub reasons: FailureReasons,
+    pub failures: Failures,
 }
 
-thread_local! {
-    /// The errors of the current run. Each run has its own thread.
-    pub static ERRORS: RefCell<RecordedErrors> = RefCell::default();
+impl RecordedErrors {
+    /// Removes and returns the errors of the current run.
+    pub fn take() -> RecordedErrors {
+        RunContext::with(|context| context.errors.take())
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use axum::response::IntoResponse;
+    use http_body_util::BodyExt;
+
     use super::*;
+    use crate::net::call::{CallError, Unavailable, classify_failure};
+
+    /// Returns the error of a client whose node responds with `error`.
+    async fn received(error: Unavailable) -> String {
+        let (head, body) = error.into_response().into_parts();
+        let response = hyper::Response::from_parts(head, body.collect().await.unwrap().to_bytes());
+        classify_failure(&response).describe()
+    }
 
     #[test]
-    fn the_outermost_recorded_reason_explains_an_error() {
-        let inner = FailureReason::Unreachable("redis".into());
-        let outer = FailureReason::Design("the store is down");
-        let reasons = FailureReasons(BTreeMap::from([
-            ("no route".into(), inner.clone()),
-            ("store: no route".into(), outer.clone()),
-            ("the cache said no route".into(), FailureReason::Unexplained(String::new())),
-        ]));
+    fn a_reason_reaches_the_client_and_explains_no_other_error() {
+        let mut sim = turmoil::Builder::new().build();
+        sim.client("n1", async {
+            let unreachable = CallError::unreachable("redis", "no route".to_owned());
+            let passed_on = received(Unavailable::NoEffect(unreachable.describe())).await;
+            let similar = received(Unavailable::NoEffect("no routes are configured".to_owned())).await;
 
-        let find = |error| reasons.find(error).map(|(_, reason)| reason);
-        assert_eq!(find("503: store: no route; no effect"), Some(&outer));
-        assert_eq!(find("503: the cache said no route"), Some(&inner));
-        assert_eq!(find("503: busy"), None);
+            let failures = RecordedErrors::take().failures;
+            assert_eq!(passed_on, "refused: 503: not sent: no route; no effect");
+            assert_eq!(failures[&passed_on].reason, FailureReason::Unreachable("redis".into()));
+            assert_eq!(failures[&similar].reason, FailureReason::Unexplained("no routes are configured".into()));
+            Ok(())
+        });
+        sim.run().unwrap();
     }
 }

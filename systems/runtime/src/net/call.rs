@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hyper::header::HeaderName;
 use hyper::{Response, StatusCode};
 
-use crate::annotations::failures::FailureReason;
+use crate::annotations::failures::{FailureReason, pass_on};
 
 /// The reason why a call produced no usable response, classified by whether the request may have taken effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -23,6 +23,17 @@ pub enum CallError {
 }
 
 impl CallError {
+    /// Returns the text after the outcome.
+    pub fn reason(&self) -> &str {
+        let (CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason)) = self;
+        reason
+    }
+
+    /// Like `to_string`, but a report can still tell why the call failed.
+    pub fn describe(&self) -> String {
+        pass_on(self.reason(), self.to_string())
+    }
+
     pub(super) fn broken_connection(node: &str, error: impl std::fmt::Display) -> CallError {
         let text = format!("the connection to {node} broke: {error}");
         CallError::Lost(FailureReason::ConnectionBroke(node.into()).sent_as(text))
@@ -73,14 +84,15 @@ pub const EFFECT_HEADER: HeaderName = HeaderName::from_static("effect");
 impl IntoResponse for Unavailable {
     fn into_response(self) -> Answer {
         let text = self.to_string();
-        match &self {
+        let text = match &self {
             Unavailable::NoEffect(reason) | Unavailable::MayTakeEffect(reason) => {
-                FailureReason::Unexplained(reason.clone()).sent_as(reason)
+                // A reason that the node has recorded takes precedence.
+                pass_on(&FailureReason::Unexplained(reason.clone()).sent_as(reason), text)
             }
             Unavailable::NotOffered(_) => {
-                FailureReason::Design("this design does not support the request").sent_as(&text)
+                FailureReason::Design("this design does not support the request").sent_as(text)
             }
-            Unavailable::NotCached => FailureReason::Unexplained(text.clone()).sent_as(&text),
+            Unavailable::NotCached => FailureReason::Unexplained(text.clone()).sent_as(text),
         };
 
         match self {
@@ -99,7 +111,8 @@ impl IntoResponse for Unavailable {
 /// Converts an unexpected response into a [`CallError`]. The outcome is unknown unless the response states that the
 /// request had no effect.
 pub(crate) fn classify_failure(response: &Response<Bytes>) -> CallError {
-    let reason = format!("{}: {}", response.status().as_u16(), body_text(response));
+    let body = body_text(response);
+    let reason = pass_on(&body, format!("{}: {body}", response.status().as_u16()));
     let has_no_effect = response.headers().get(EFFECT_HEADER).is_some_and(|effect| effect == "none");
     match response.status() {
         StatusCode::UNPROCESSABLE_ENTITY | StatusCode::NOT_IMPLEMENTED => CallError::Refused(reason),

@@ -1,7 +1,6 @@
 //! Connectionless messages with UDP semantics. Each message can independently be lost, delayed, duplicated or
 //! reordered.
 
-use std::cell::RefCell;
 use std::io;
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -15,6 +14,7 @@ use turmoil::net::UdpSocket;
 use super::message_log::{Connection, MessageEvent, now};
 use super::tap::SocketAction;
 use super::{Backend, Net, SegmentState};
+use crate::context::RunContext;
 use crate::node::process;
 
 /// The size of the largest datagram that can be received without truncation.
@@ -47,11 +47,6 @@ pub struct DatagramSocket(Arc<SocketInner>);
 struct SocketInner {
     udp_socket: UdpSocket,
     net: Net,
-}
-
-thread_local! {
-    /// The receive buffer. Its pages use no physical memory until they are written.
-    static RECEIVE_BUFFER: RefCell<Vec<u8>> = RefCell::new(vec![0; MAX_DATAGRAM_BYTES]);
 }
 
 impl Net {
@@ -143,7 +138,14 @@ impl DatagramSocket {
 
     /// Receives a pending datagram without blocking. Returns `None` if none is pending or its header is incomplete.
     pub(crate) fn try_receive(&self) -> Option<(SocketAddr, Vec<u8>)> {
-        RECEIVE_BUFFER.with_borrow_mut(|buffer| self.try_receive_through(buffer))
+        RunContext::with(|context| {
+            let mut buffer = context.receive_buffer.borrow_mut();
+            if buffer.is_empty() {
+                // Zeroed pages use no physical memory until they are written.
+                *buffer = vec![0; MAX_DATAGRAM_BYTES];
+            }
+            self.try_receive_through(&mut buffer)
+        })
     }
 
     fn try_receive_through(&self, buffer: &mut [u8]) -> Option<(SocketAddr, Vec<u8>)> {

@@ -1,24 +1,23 @@
 //! Reports the activity of simulated sockets to an observer, such as a packet capture. Reporting never changes a run.
 
-use std::cell::Cell;
 use std::io;
 use std::sync::Arc;
 
 use super::Net;
 use super::packets::Passage;
 use super::socket::{Ports, Socket};
+use crate::context::RunContext;
 
 /// A function that observes sockets.
 pub type SocketTap = fn(&SocketEvent<'_>);
 
-thread_local! {
-    /// The observer of the run on this thread.
-    static TAP: Cell<Option<SocketTap>> = const { Cell::new(None) };
-}
-
 /// Sets or removes the observer of all simulated sockets on this thread.
 pub fn set_tap(tap: Option<SocketTap>) {
-    TAP.set(tap);
+    RunContext::with(|context| context.tap.set(tap));
+}
+
+fn current_tap() -> Option<SocketTap> {
+    RunContext::try_with(|context| context.tap.get())
 }
 
 /// The activity of one socket.
@@ -68,7 +67,7 @@ pub enum SocketAction<'a> {
 impl Net {
     /// Reports the activity of a socket on this host, if there is an observer.
     pub(super) fn report(&self, local_port: u16, remote: (&str, u16), is_server: bool, action: SocketAction<'_>) {
-        if let Some(tap) = TAP.get() {
+        if let Some(tap) = current_tap() {
             let is_link_cut = self.link_state(&self.local_host, remote.0) == Passage::Cut;
             tap(&SocketEvent { local: (&self.local_host, local_port), remote, is_server, is_link_cut, action });
         }
@@ -116,7 +115,7 @@ pub(super) struct StreamTap {
 impl StreamTap {
     /// Returns the tap for a new stream, or `None` if there is no observer.
     pub(super) fn new(socket: &Socket, net: &Net, peer: &Arc<str>, is_server: bool) -> Option<Box<StreamTap>> {
-        if TAP.get().is_none() || net.is_real() {
+        if current_tap().is_none() || net.is_real() {
             return None;
         }
         let Ports { local: local_port, remote: remote_port } = socket.ports().ok()?;

@@ -106,7 +106,7 @@ impl Coordinator {
                     .sent_as(format!("its shard is not reached: {reason}")),
             )),
             Ok(_) => Err(Unavailable::MayTakeEffect(format!("the shard at {owner} failed"))),
-            Err(error) => Err(Unavailable::MayTakeEffect(error.to_string())),
+            Err(error) => Err(Unavailable::MayTakeEffect(error.describe())),
         }
     }
 
@@ -212,7 +212,7 @@ impl Coordinator {
                     return Err(Ok(TransactionResult::Aborted("another transaction holds one of the links".into())));
                 }
                 Ok(_) => return Err(Err(Unavailable::NoEffect("a shard failed".into()))),
-                Err(error) => return Err(Err(Unavailable::NoEffect(error.to_string()))),
+                Err(error) => return Err(Err(Unavailable::NoEffect(error.describe()))),
             }
         }
         Ok(view)
@@ -302,7 +302,7 @@ impl CommandExecutor for Coordinator {
         {
             Ok(Reply::Outcome(Outcome::Redirects(redirect_count))) => Ok(redirect_count),
             Ok(_) => Err(Unavailable::NoEffect("the shard failed".into())),
-            Err(error) => Err(Unavailable::NoEffect(error.to_string())),
+            Err(error) => Err(Unavailable::NoEffect(error.describe())),
         }
     }
 }

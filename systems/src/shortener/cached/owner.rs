@@ -200,7 +200,7 @@ impl OwnerCachedLinks {
             Ok(Reply::Found(result)) => Ok(result?),
             Ok(reply) => Err(Unavailable::NoEffect(format!("{owner} answered {reply:?}"))),
             // The request had no effect: the redirect has not been counted yet, and a lookup changes nothing.
-            Err(error) => Err(Unavailable::NoEffect(error.to_string())),
+            Err(error) => Err(Unavailable::NoEffect(error.describe())),
         }
     }
 }

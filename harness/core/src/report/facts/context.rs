@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_nemesis::Step;
-use netsplit_runtime::annotations::failures::FailureReason;
+use netsplit_runtime::annotations::failures::Failure;
 use netsplit_runtime::annotations::storage::StorageLog;
 use netsplit_runtime::annotations::{Annotations, ProtocolEvent};
 use netsplit_runtime::catalog::DeliberateBug;
@@ -206,8 +206,8 @@ impl<'a> ReportContext<'a> {
     }
 
     /// Returns the recorded reason for an error in the history, and the part of the error that it explains.
-    pub fn failure_reason(&self, error: &str) -> Option<(&'a str, &'a FailureReason)> {
-        self.annotations().failure_reasons.find(error)
+    pub fn failure(&self, error: &str) -> Option<&'a Failure> {
+        self.annotations().failures.get(error)
     }
 
     /// Returns the parents of the state with this index in the recording.

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use netsplit_checker::{Event, Operation, Outcome, Value};
-use netsplit_runtime::annotations::failures::FailureReason;
+use netsplit_runtime::annotations::failures::{Failure, FailureReason};
 
 use crate::recording::action_record::{ActionRecord, is_response};
 pub use crate::recording::format_timestamp;
@@ -213,10 +213,12 @@ pub fn format_response(context: &ReportContext<'_>, operation: &Operation<'_>) -
     let completion = operation.completion()?;
     let text = completion.error.or_else(|| completion.value.as_refused()?.as_text());
 
-    match text.and_then(|text| context.failure_reason(text)) {
-        Some((_, reason @ FailureReason::UnexpectedResponse(..))) => Some(reason.to_string()),
+    match text.and_then(|text| context.failure(text)) {
+        Some(Failure { reason: reason @ FailureReason::UnexpectedResponse(..), .. }) => Some(reason.to_string()),
         // The node's own words, such as `1 of 3 replicas`, suggest that the cluster has three nodes.
-        Some((words, reason @ FailureReason::MissedQuorum { .. })) => Some(text?.replace(words, &reason.to_string())),
+        Some(Failure { reason: reason @ FailureReason::MissedQuorum { .. }, words }) => {
+            Some(text?.replace(words, &reason.to_string()))
+        }
         _ => format_result(operation),
     }
 }

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_core::deployment::ClientRun;
+use netsplit_runtime::context::RunContext;
 use netsplit_workloads::{Op, WorkloadShape};
 use tokio::sync::Mutex;
 
@@ -18,10 +19,9 @@ use crate::requests::{CookieJar, Values};
 /// The client number of the operations of `[setup]`.
 pub(super) const SETUP_CLIENT: u32 = 0;
 
-thread_local! {
-    /// The state of the current run. Each run has its own thread.
-    static RUN_STATE: RefCell<Option<Rc<RunState>>> = const { RefCell::new(None) };
-}
+/// The state of the current run, once a client has asked for it.
+#[derive(Default)]
+struct SharedState(Option<Rc<RunState>>);
 
 /// The shared state of one run.
 pub(super) struct RunState {
@@ -88,7 +88,9 @@ impl Session {
 impl RunState {
     /// Returns the state of the current run, and creates it on the first call.
     pub(super) fn current(cluster: &ProgramCluster, run: &ClientRun<'_>) -> Rc<RunState> {
-        RUN_STATE.with_borrow_mut(|state| state.get_or_insert_with(|| Rc::new(RunState::new(cluster, run))).clone())
+        RunContext::with_extension(|SharedState(state)| {
+            state.get_or_insert_with(|| Rc::new(RunState::new(cluster, run))).clone()
+        })
     }
 
     pub(super) fn new(cluster: &ProgramCluster, run: &ClientRun<'_>) -> RunState {

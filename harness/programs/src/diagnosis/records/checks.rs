@@ -1,12 +1,12 @@
 //! Collects the results of an application's checks, and of the assertions inside its programs.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_core::untrusted::sanitize;
 pub use netsplit_runtime::annotations::checks::*;
 pub use netsplit_runtime::annotations::guesses::{Assumption, Guess, Subject};
+use netsplit_runtime::context::RunContext;
 
 /// The maximum number of distinct assertions without a violation that a run records.
 const MAX_ASSERTIONS: usize = 10_000;
@@ -17,12 +17,13 @@ const MAX_EXTRA_VIOLATIONS: usize = 100;
 /// The maximum length of the name, the location and the details of an assertion, in characters.
 const MAX_TEXT_CHARS: usize = 500;
 
-thread_local! {
-    /// The records of the current run, keyed by origin, kind and name. Each run has its own thread.
-    static RECORDS: RefCell<BTreeMap<(bool, CheckKind, String), CheckRecord>> = const { RefCell::new(BTreeMap::new()) };
-    /// The guesses of the current run.
-    static GUESSES: RefCell<BTreeSet<Guess>> = const { RefCell::new(BTreeSet::new()) };
-}
+/// The records of the current run, keyed by origin, kind and name.
+#[derive(Default)]
+struct Records(BTreeMap<(bool, CheckKind, String), CheckRecord>);
+
+/// The guesses of the current run.
+#[derive(Default)]
+struct Guesses(BTreeSet<Guess>);
 
 /// The declaration or one evaluation of an assertion inside a program.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,7 +54,7 @@ pub fn record_assertion(assertion: Assertion) {
     });
     let is_violation = holds == Some(false) && kind != CheckKind::Sometimes;
     let key = (true, kind, sanitize(&name, MAX_TEXT_CHARS));
-    RECORDS.with_borrow_mut(|records| {
+    RunContext::with_extension(|Records(records)| {
         let max_records = MAX_ASSERTIONS + if is_violation { MAX_EXTRA_VIOLATIONS } else { 0 };
         if records.len() >= max_records && !records.contains_key(&key) {
             return;
@@ -79,30 +80,31 @@ pub fn record_assertion(assertion: Assertion) {
 
 /// Stores the current record of a check. It replaces the earlier record of the same check.
 pub fn record_check(record: &CheckRecord) {
-    RECORDS.with_borrow_mut(|records| {
+    RunContext::with_extension(|Records(records)| {
         records.insert((record.is_assertion, record.kind, record.name.clone()), record.clone())
     });
 }
 
 /// Notes that the verdict of the current run depends on a guess.
 pub fn record_guess(subject: &Subject, assumption: Assumption) {
-    GUESSES.with_borrow_mut(|guesses| guesses.insert(Guess::new(subject.clone(), assumption)));
+    RunContext::with_extension(|Guesses(guesses)| guesses.insert(Guess::new(subject.clone(), assumption)));
 }
 
 /// Removes the guesses of a rule's earlier evaluations that no longer matter.
 pub fn forget_guesses(subject: &Subject, is_outdated: impl Fn(&Assumption) -> bool) {
-    GUESSES.with_borrow_mut(|guesses| {
+    RunContext::with_extension(|Guesses(guesses)| {
         guesses.retain(|guess| guess.subject != *subject || !is_outdated(&guess.assumption));
     });
 }
 
 /// Removes and returns the guesses of the current run.
 pub fn take_guesses() -> BTreeSet<Guess> {
-    GUESSES.take()
+    RunContext::with_extension(|Guesses(guesses)| std::mem::take(guesses))
 }
 
 /// Removes and returns the records of the current run.
 pub fn take(faults_ended_at: Duration) -> CheckLog {
-    let records: Vec<CheckRecord> = RECORDS.take().into_values().collect();
+    let records: Vec<CheckRecord> =
+        RunContext::with_extension(|Records(records)| std::mem::take(records)).into_values().collect();
     if records.is_empty() { CheckLog::default() } else { CheckLog { records, faults_ended_at } }
 }

@@ -1,8 +1,7 @@
 //! Collects node errors that do not appear in the history, such as protocol violations and crashes.
 
-use std::cell::RefCell;
-
 use netsplit_core::recording::NodeFailure;
+use netsplit_runtime::context::RunContext;
 use netsplit_runtime::net::message_log::now;
 
 use crate::diagnosis::exit_status::describe_status;
@@ -13,15 +12,14 @@ pub const CRASH_ERROR_KIND: &str = "crashed";
 /// The label under which a fault counts the programs that exited with status 0 after it killed a child process.
 pub const SUCCESSFUL_EXIT_LABEL: &str = "programs that exited with status 0";
 
-thread_local! {
-    /// The errors of the current run. Each run has its own thread.
-    static ERRORS: RefCell<Vec<NodeFailure>> = const { RefCell::new(Vec::new()) };
-}
+/// The errors of the current run.
+#[derive(Default)]
+struct NodeErrors(Vec<NodeFailure>);
 
 /// Records an error by `node` at the current time. Only the first error of each kind is kept per node, because later
 /// errors usually come from the same line of code.
 pub fn record(node: &str, kind: &'static str, text: impl Into<String>) {
-    ERRORS.with_borrow_mut(|errors| {
+    RunContext::with_extension(|NodeErrors(errors)| {
         if !errors.iter().any(|error| error.node == node && error.kind == kind) {
             errors.push(NodeFailure { at: now(), node: node.to_owned(), kind, text: text.into() });
         }
@@ -35,5 +33,5 @@ pub fn describe_crash(status: i32) -> String {
 
 /// Removes and returns the errors that this run has recorded.
 pub fn take() -> Vec<NodeFailure> {
-    ERRORS.take()
+    RunContext::with_extension(|NodeErrors(errors)| std::mem::take(errors))
 }

@@ -21,13 +21,9 @@ use turmoil::net::TcpStream;
 use super::Node;
 use super::monitor::InvariantMonitor;
 use super::pause::PauseGate;
+use crate::context::RunContext;
 use crate::net::Net;
 use freeze::Freeze;
-
-thread_local! {
-    /// The processes of the run on this thread.
-    static PROCESSES: RefCell<Vec<Weak<Process>>> = const { RefCell::new(Vec::new()) };
-}
 
 /// The process of a node, or of all clients.
 pub struct Process {
@@ -76,7 +72,8 @@ impl Process {
             actions: RefCell::default(),
         });
 
-        PROCESSES.with_borrow_mut(|processes| {
+        RunContext::with(|context| {
+            let mut processes = context.processes.borrow_mut();
             processes.retain(|process| process.strong_count() > 0);
             processes.push(Rc::downgrade(&process));
         });
@@ -100,11 +97,10 @@ impl Process {
     }
 
     fn find(is_wanted: impl Fn(&Rc<Process>) -> bool) -> Option<Rc<Process>> {
-        let process = PROCESSES.try_with(|processes| {
-            let processes = processes.try_borrow().ok()?;
+        RunContext::try_with(|context| {
+            let processes = context.processes.try_borrow().ok()?;
             processes.iter().filter_map(Weak::upgrade).find(is_wanted)
-        });
-        process.ok().flatten()
+        })
     }
 
     /// Returns the simulated time of the current process. Unlike turmoil's clock, it is also right during a restart.
@@ -139,8 +135,8 @@ impl Process {
     ///
     /// The error describes a task that ran although its process was paused.
     pub fn enforce_pauses(tick: Duration, max_duration: impl Fn() -> Duration) -> Result<(), String> {
-        PROCESSES.with_borrow(|processes| {
-            for process in processes.iter().filter_map(Weak::upgrade) {
+        RunContext::with(|context| {
+            for process in context.processes.borrow().iter().filter_map(Weak::upgrade) {
                 let mut freeze = process.freeze.borrow_mut();
                 if !process.gate.is_paused() {
                     *freeze = None;

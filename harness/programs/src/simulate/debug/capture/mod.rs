@@ -15,13 +15,13 @@ mod pcapng;
 mod sockets;
 mod tcp;
 
-use std::cell::RefCell;
 use std::fs::File;
 use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use netsplit_processes::{TappedContent, TappedPacket};
+use netsplit_runtime::context::RunContext;
 use netsplit_runtime::net::tap::{SocketEvent, set_tap};
 
 use crate::config_types::node_program::node_address;
@@ -36,9 +36,9 @@ struct Capture {
     sockets: SimulatedSockets,
 }
 
-thread_local! {
-    static CAPTURE: RefCell<Option<Capture>> = const { RefCell::new(None) };
-}
+/// The capture of the current run, if the user asked for one.
+#[derive(Default)]
+struct ActiveCapture(Option<Capture>);
 
 /// Starts to capture the simulated sockets of this thread's run, whose nodes are `hosts`.
 pub(crate) fn start(file: File, hosts: &[String]) {
@@ -46,7 +46,9 @@ pub(crate) fn start(file: File, hosts: &[String]) {
     // Wireshark shows times relative to the first packet. With this packet, they are the times of the report.
     writer.write_packet(Duration::ZERO, headers::marker(), Some("Start of the run"));
     let sockets = SimulatedSockets::new(&mut writer);
-    CAPTURE.set(Some(Capture { writer, connections: Connections::default(), sockets }));
+    RunContext::with_extension(|ActiveCapture(capture)| {
+        *capture = Some(Capture { writer, connections: Connections::default(), sockets })
+    });
     for (index, host) in hosts.iter().enumerate() {
         add_host(node_address(index), host);
     }
@@ -56,7 +58,8 @@ pub(crate) fn start(file: File, hosts: &[String]) {
 /// Ends the capture, if there is one, and returns the first error that occurred while writing it.
 pub(crate) fn finish() -> io::Result<()> {
     set_tap(None);
-    CAPTURE.take().map_or(Ok(()), |capture| capture.writer.finish())
+    RunContext::with_extension(|ActiveCapture(capture)| capture.take())
+        .map_or(Ok(()), |capture| capture.writer.finish())
 }
 
 /// Names an address in the capture, if there is one. The address replaces the host's earlier address.
@@ -78,7 +81,7 @@ fn record_socket_event(event: &SocketEvent<'_>) {
 }
 
 fn with_capture(action: impl FnOnce(&mut Capture)) {
-    CAPTURE.with_borrow_mut(|capture| capture.as_mut().map(action));
+    RunContext::with_extension(|ActiveCapture(capture)| capture.as_mut().map(action));
 }
 
 impl Capture {
