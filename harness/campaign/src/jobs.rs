@@ -47,6 +47,16 @@ impl Jobs<'_> {
         items: &[I],
         work: impl Fn(&I) -> Result<T, E> + Sync,
     ) -> Result<Vec<T>, JobsError<E>> {
+        self.try_map_until(items, work, |_| false)
+    }
+
+    /// Like [`Jobs::try_map`], but the results end with the first that `is_last` accepts, whatever the number of threads.
+    pub fn try_map_until<I: Sync, T: Send, E: Send>(
+        &self,
+        items: &[I],
+        work: impl Fn(&I) -> Result<T, E> + Sync,
+        is_last: impl Fn(&T) -> bool,
+    ) -> Result<Vec<T>, JobsError<E>> {
         let total = items.len() as u64;
         let item_at = |number: u64| &items[usize::try_from(number).expect("the number is an index into the items")];
         let (mut results, mut first_error) = (Vec::with_capacity(items.len()), None);
@@ -55,16 +65,17 @@ impl Jobs<'_> {
             |number| work(item_at(number)),
             |_, outcome| {
                 match outcome {
+                    _ if results.last().is_some_and(&is_last) => {}
                     Ok(result) => results.push(result),
                     Err(error) => first_error = first_error.take().or(Some(error)),
                 }
                 (self.progress)(results.len() as u64, total);
-                first_error.is_none()
+                first_error.is_none() && !results.last().is_some_and(&is_last)
             },
         );
         match first_error {
             Some(error) => Err(JobsError::Failed(error)),
-            None if (results.len() as u64) < total => {
+            None if (results.len() as u64) < total && !results.last().is_some_and(is_last) => {
                 Err(JobsError::Stopped { done: results.len() as u64, all: total })
             }
             None => Ok(results),

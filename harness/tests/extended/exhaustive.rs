@@ -77,8 +77,20 @@ fn every_variant_that_needs_at_most_one_fault_is_found() {
 
     assert!(variants.len() >= 27, "{variants:?}");
     for variant in variants {
-        assert_eq!(search(1, &format!("{variant} --nodes 3"))["verdict"], "invalid", "{variant}");
+        assert_eq!(search(1, &format!("{variant} --nodes 3 --fail-fast"))["verdict"], "invalid", "{variant}");
     }
+}
+
+#[test]
+fn fail_fast_ends_at_the_first_failing_placement() {
+    let arguments = "redis:fsync=everysec --nodes 1 --workload claim --nemesis power-loss";
+    let all = search(1, arguments)["placements"].as_array().unwrap().clone();
+    let tried_count = all.iter().position(|placement| placement["verdict"] == "invalid").unwrap() + 1;
+    assert!(tried_count < all.len());
+
+    let document = search(1, &format!("{arguments} --fail-fast --jobs 4"));
+    assert_eq!(document["placements"].as_array().unwrap()[..], all[..tried_count]);
+    assert_eq!(document["not_tried"][0], format!("{} more placements", all.len() - tried_count));
 }
 
 #[test]
@@ -90,7 +102,7 @@ fn a_write_to_one_replica_is_lost_in_most_partitions() {
 #[test]
 fn a_host_that_resumes_gets_reads_before_it_has_caught_up() {
     for system in ["quorum:r=1:w=1", "redis-failover:wait=1"] {
-        search(1, &format!("{system} --nodes 3 --model linearizable --nemesis pause --workload retarget"));
+        search(1, &format!("{system} --nodes 3 --model linearizable --nemesis pause --workload retarget --fail-fast"));
     }
 }
 

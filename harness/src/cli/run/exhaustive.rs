@@ -36,8 +36,11 @@ impl Batch<'_> {
         interrupt::install_handlers("stopping after the current runs finish");
         print_header(&search, first_case);
 
-        let runs =
-            with_bar(self.jobs.count(), |jobs, _| jobs.try_map(&search.attempts(), |attempt| run(&search, *attempt)));
+        let attempts = search.attempts();
+        let is_last = |run: &AttemptResult<'_>| self.fail_fast && run.verdict.is_failure();
+        let runs = with_bar(self.jobs.count(), |jobs, _| {
+            jobs.try_map_until(&attempts, |attempt| run(&search, *attempt), is_last)
+        });
         let runs = runs.map_err(|error| interrupt::jobs_error(error, to_cli_error))?;
 
         // `max_by_key` returns the last maximum, and the first run is the simplest.
@@ -145,8 +148,10 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
     };
     output::print_verdict(verdict, &sentence);
 
-    if search.placements.left_out > 0 {
-        left_out.insert(0, format!("{} more placements", search.placements.left_out));
+    let skipped_count = search.placements.faults.len() - placements.len();
+    let untried_count = search.placements.left_out + skipped_count as u128;
+    if untried_count > 0 {
+        left_out.insert(0, format!("{untried_count} more placements"));
     }
     if !left_out.is_empty() {
         print_important(&format!("Not tried: {}.", format_list(&left_out)));
