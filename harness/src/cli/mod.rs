@@ -1,5 +1,6 @@
 //! The command line: its commands and their terminal output. `docs/verdicts.md` describes the exit codes.
 
+mod allocator;
 mod arguments;
 mod auto_shrink;
 mod bare_seeds;
@@ -283,6 +284,7 @@ pub fn main(registry: &Registry) -> ExitCode {
     /// The default stack size of the main thread on Linux and macOS. Windows provides only 1 MiB.
     const STACK_BYTES: usize = 8 << 20;
 
+    allocator::map_large_blocks();
     if !cfg!(windows) {
         return run_command(registry);
     }

@@ -2,7 +2,6 @@
 
 use std::cell::OnceCell;
 use std::path::Path;
-use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
@@ -56,7 +55,7 @@ pub struct ReportContext<'a> {
     /// The change that removes the violation, if the experiments of a [`Report`](crate::report::Report) found one.
     pub(crate) attribution: Option<&'a Attribution>,
     account: OnceCell<Option<Account<'a>>>,
-    lineage: OnceCell<Rc<Lineage<'a>>>,
+    lineage: OnceCell<Lineage<'a>>,
     command_match: OnceCell<CommandMatch>,
 }
 
@@ -118,8 +117,8 @@ impl<'a> ReportContext<'a> {
     }
 
     /// Returns all messages of the run with their parents.
-    pub(crate) fn lineage(&self) -> Rc<Lineage<'a>> {
-        Rc::clone(self.lineage.get_or_init(|| Rc::new(Lineage::new(self))))
+    pub(crate) fn lineage(&self) -> &Lineage<'a> {
+        self.lineage.get_or_init(|| Lineage::new(self, |_, _| true))
     }
 
     /// Returns how a write was missed, if `evidence` is the counterexample and has an account of that.

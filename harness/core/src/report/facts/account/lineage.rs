@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use netsplit_runtime::causes::{MessageId, Parents};
-use netsplit_runtime::net::message_log::MessageEvent;
 
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::message_trace::{self, DeliveryOutcome, TracedMessage};
@@ -109,7 +108,7 @@ pub(crate) enum MessageKind {
     Gossip,
 }
 
-/// All messages of a run, in the order in which they reached the network. Those that never did come last.
+/// The messages of a run, in the order in which they reached the network. Those that never did come last.
 #[derive(Debug, Default)]
 pub(crate) struct Lineage<'r> {
     messages: Vec<CausedMessage<'r>>,
@@ -125,30 +124,26 @@ impl<'r> Deref for Lineage<'r> {
     }
 }
 
-/// Returns the most messages that the lineage of a run can have. It is the largest part of a long run's report in memory.
-fn count_messages(context: &ReportContext<'_>) -> usize {
-    let causes = &context.annotations().causes;
-    let log = &context.recording.record.messages;
-    let write_count = log.iter().filter(|message| message.what != MessageEvent::Deliver).count();
-    let frames_by_write = causes.messages.chunk_by(|a, b| a.log_index == b.log_index);
-    let extra_frame_count = causes.messages.len() - frames_by_write.count();
-    write_count + extra_frame_count + causes.unsent_requests.len()
-}
-
 impl<'r> Lineage<'r> {
-    pub(crate) fn new(context: &ReportContext<'r>) -> Lineage<'r> {
+    /// Joins the messages with their parents, and omits those that have parents but are not `is_needed`.
+    pub(crate) fn new(context: &ReportContext<'r>, is_needed: impl Fn(MessageId, Parents) -> bool) -> Lineage<'r> {
         let causes = &context.annotations().causes;
         let mut lineage = Lineage { has_only_gossip: causes.has_only_gossip, ..Lineage::default() };
         let mut frames = causes.messages_with_ids().peekable();
 
-        lineage.messages.reserve_exact(count_messages(context));
         for trace in message_trace::trace_messages(context, |_, _| true) {
             let write = lineage.wrap(trace, Parents::default());
+            let mut frame_count = 0;
             while let Some((id, sent)) = frames.next_if(|(_, sent)| sent.log_index == write.log_index) {
+                frame_count += 1;
+                if !is_needed(id, sent.parents) {
+                    continue;
+                }
+
                 let mut frame =
                     CausedMessage { parents: sent.parents, is_duplicate: sent.is_duplicate, ..write.clone() };
                 frame.position = lineage.len();
-                frame.frame_position = frame.position - write.position;
+                frame.frame_position = frame_count - 1;
                 if let Some(held_since) = sent.held_since {
                     frame.trace.sent_at = held_since;
                     frame.trace.outcome = frame.arrival_time().map_or(frame.outcome, DeliveryOutcome::Delayed);
@@ -158,7 +153,7 @@ impl<'r> Lineage<'r> {
             }
 
             // Connection attempts, datagrams and the packets of real programs have no parents.
-            if lineage.len() == write.position {
+            if frame_count == 0 {
                 lineage.messages.push(write);
             }
         }

@@ -28,7 +28,6 @@ mod requests;
 pub(crate) mod scene;
 
 use std::ops::RangeInclusive;
-use std::rc::Rc;
 use std::time::Duration;
 
 use super::context::ReportContext;
@@ -62,7 +61,7 @@ pub struct Account<'r> {
     /// The messages that the events cite.
     pub(crate) messages: Vec<CausedMessage<'r>>,
     /// All messages of the run.
-    pub(crate) lineage: Rc<Lineage<'r>>,
+    pub(crate) lineage: Lineage<'r>,
 }
 
 impl<'r> Account<'r> {

@@ -10,6 +10,9 @@ use netsplit_checker::{Evidence, Operation, Outcome, Value};
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::counterexample::counterexample_operations;
 
+/// A longer list is the final read of a set, and not a transaction.
+pub(super) const MAX_STEPS: usize = 100;
+
 /// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
 const MISSED_WRITE_ANOMALIES: [&str; 5] = ["lost", "stale-read", "non-linearizable", "lost-update", "overwritten"];
 
@@ -187,6 +190,12 @@ pub(crate) fn last_event_time(operation: &Operation<'_>) -> Duration {
 /// Returns whether an operation only reads.
 pub(crate) fn is_read(operation: &Operation<'_>) -> bool {
     matches!(operation.f(), "read" | "snapshot")
+}
+
+/// Returns whether an operation is the final read of a large set, which sends a request for each element.
+pub(crate) fn reads_whole_set(operation: &Operation<'_>) -> bool {
+    let is_long = |value: &Value| value.as_list().is_some_and(|elements| elements.len() > MAX_STEPS);
+    is_read(operation) && (is_long(operation.argument()) || operation.response().is_some_and(is_long))
 }
 
 /// Returns whether an operation is a read, or a write that was refused.

@@ -3,18 +3,19 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
-use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
-use netsplit_runtime::causes::Parents;
+use netsplit_runtime::causes::{MessageId, Parents};
 use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 use netsplit_runtime::system::Offer;
 
 use super::lineage::Lineage;
-use super::operations::{MissedWrite, includes, is_read, last_event_time, order_witnesses, precedes};
+use super::operations::{
+    MAX_STEPS, MissedWrite, includes, is_read, last_event_time, order_witnesses, precedes, reads_whole_set,
+};
 use super::{Entry, Fact, HostState};
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::counterexample::{counterexample_operations, find_violation};
@@ -30,9 +31,6 @@ const MAX_OPERATIONS: usize = 24;
 /// The most operations that a scene adds to the counterexample.
 const MAX_OTHER_WRITERS: usize = 4;
 
-/// A longer list is the final read of a set. Searching it for every key would take quadratic time.
-const MAX_STEPS: usize = 100;
-
 /// The recording, reduced to one anomaly.
 pub(super) struct Scene<'s, 'r> {
     pub(super) context: &'s ReportContext<'r>,
@@ -47,7 +45,7 @@ pub(super) struct Scene<'s, 'r> {
     pub(super) is_about_counts: bool,
     pub(super) period: RangeInclusive<Duration>,
     pub(super) replicas: Vec<Replica<'r>>,
-    pub(super) messages: Rc<Lineage<'r>>,
+    pub(super) messages: Lineage<'r>,
 }
 
 impl<'s, 'r> Scene<'s, 'r> {
@@ -71,7 +69,7 @@ impl<'s, 'r> Scene<'s, 'r> {
             keys: BTreeSet::new(),
             period: Duration::ZERO..=context.end,
             replicas: Vec::new(),
-            messages: context.lineage(),
+            messages: Lineage::default(),
         };
 
         let disputed_step =
@@ -80,8 +78,36 @@ impl<'s, 'r> Scene<'s, 'r> {
         scene.add_operations(missed_indexes.into_iter().flatten().chain(disputed_step.map(|step| step.operation)));
         scene.keys = scene.find_keys();
         scene.add_operations(scene.witnesses.clone());
+        scene.messages = scene.trace_messages();
         scene.load_replicas();
         Some(scene)
+    }
+
+    /// Returns the messages of the run. The reads of a whole set can send most of them, so only their requests for the
+    /// scene's keys are included.
+    fn trace_messages(&self) -> Lineage<'r> {
+        let set_reads: BTreeSet<u64> = self
+            .context
+            .operations
+            .iter()
+            .filter(|operation| reads_whole_set(operation))
+            .map(Operation::index)
+            .collect();
+        let requests = self.requests_for_keys();
+
+        Lineage::new(self.context, |id, parents| {
+            let is_for_key =
+                [Some(id), parents.request, parents.message].iter().flatten().any(|id| requests.contains(id));
+            is_for_key || parents.operation.is_none_or(|index| !set_reads.contains(&index))
+        })
+    }
+
+    /// Returns the chain of requests that led to each read of the scene's keys.
+    fn requests_for_keys(&self) -> BTreeSet<MessageId> {
+        let messages = &self.context.annotations().causes.messages;
+        let parent = |id: &MessageId| messages.get(id.position())?.parents.request;
+        let reads = self.context.storage().reads.iter().filter(|read| self.has_key(&read.key));
+        reads.flat_map(|read| std::iter::successors(read.parents.trigger(), parent)).collect()
     }
 
     /// Adds operations, and makes the period cover all operations.

@@ -14,7 +14,7 @@ use netsplit_nemesis::Step;
 use serde::Serialize;
 
 use super::node_states;
-use crate::report::facts::account::operations::last_event_time;
+use crate::report::facts::account::operations::{last_event_time, reads_whole_set};
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::counterexample::is_lost_until_end;
 use crate::report::facts::message_trace::{SearchTerms, TracedMessage, cuts_off, target_hosts, trace_messages};
@@ -341,7 +341,10 @@ fn related_messages<'r>(
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
     }
 
-    let is_own = |index| operations.iter().any(|operation| Some(operation.index()) == index);
+    // The account has the messages of a set's read that concern the anomaly.
+    let indexes: BTreeSet<u64> =
+        operations.iter().filter(|operation| !reads_whole_set(operation)).map(|operation| operation.index()).collect();
+    let is_own = |operation: Option<u64>| operation.is_some_and(|index| indexes.contains(&index));
     let sent_messages = context.annotations().causes.messages.iter();
     let mut log_indexes: BTreeSet<_> =
         sent_messages.filter(|sent| is_own(sent.parents.operation)).map(|sent| sent.log_index).collect();

@@ -43,7 +43,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
     };
 
     let lineage = context.lineage();
-    let mut messages: Vec<_> = operations.iter().flat_map(|operation| client_exchange(&lineage, operation)).collect();
+    let mut messages: Vec<_> = operations.iter().flat_map(|operation| client_exchange(lineage, operation)).collect();
     let mut seen = BTreeSet::new();
     let between_hosts =
         lineage.iter().filter(|message| !message.involves_clients() && !message.is_connection_attempt());
