@@ -101,7 +101,9 @@ pub mod pipeline {
 pub mod plan {
     pub use netsplit_core::model::Model;
     pub use netsplit_core::plan::case::Case;
-    pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Delay, Latency, LinkLatency, Plan, RedisKind, schedule};
+    pub use netsplit_core::plan::{
+        BadConfig, CLIENTS, Config, Delay, Latency, LinkLatency, Plan, RedisKind, Setting, schedule,
+    };
 }
 
 /// The history, network traffic and logs of a run.

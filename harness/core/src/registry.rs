@@ -271,7 +271,7 @@ impl Registry {
     }
 
     /// Returns the model that a preset gets without `--model`, because it claims less under some faults.
-    pub(crate) fn implied_model(&self, system: &System) -> Option<Model> {
+    pub fn implied_model(&self, system: &System) -> Option<Model> {
         self.preset(system.base_name())?;
         system.claims.iter().any(|claim| claim.level != Level::Linearizable).then_some(Model::LINEARIZABLE)
     }

@@ -5,58 +5,41 @@
 use netsplit_runtime::system::parameters::{NODES, Parameter, Parameters, TIMEOUT, Value};
 
 use crate::deployment::LOCAL_REQUEST_TIMEOUT;
-use crate::model::Model;
-use crate::plan::LinkLatency;
+use crate::plan::{Config, LinkLatency, Setting};
 use crate::registry::{Registry, UnknownNameError};
-use crate::system_name;
-use crate::variant::{declared_parameters, parse_value};
+use crate::variant::{Variant, declared_parameters, parse_value};
 
-/// A system to test, and the model to check it against.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Selection {
-    /// The name of the system, with the parameters that differ from their defaults, apart from `nodes`.
-    pub name: String,
-    /// The number of nodes, if the name gave it.
-    pub nodes: Option<usize>,
-    /// The model that replaces the system's own guarantee.
-    pub model: Option<Model>,
-    sized_name: String,
+impl Config {
+    /// Gives the system its [shortest name](shortest_name), and moves a number of nodes in that name to [`Config::nodes`].
+    /// Without a model, a preset gets its own.
+    pub fn normalized(mut self, registry: &Registry) -> Result<Config, UnknownNameError> {
+        let variant = registry.variant(&shortest_name(registry, &self.system, self.latency)?, None)?;
+        self.model = self.model.or(registry.implied_model(variant.system));
+        self.system = with_parameters(variant, without(variant.parameters, &NODES));
+        if let Some(count) = variant.node_count() {
+            self.nodes = count;
+            self.left_to_seed.remove(&Setting::Nodes);
+        }
+        Ok(self)
+    }
 }
 
-impl Selection {
-    /// Resolves `name` for links with this `latency`. Without a `model`, a preset gets its own model.
-    pub fn new(
-        registry: &Registry,
-        name: &str,
-        model: Option<Model>,
-        latency: LinkLatency,
-    ) -> Result<Selection, UnknownNameError> {
-        let variant = registry.variant(name, None)?;
-        let base_name = variant.system.base_name();
+/// Returns `name` with only the parameters that differ from their defaults on links with this `latency`.
+pub fn shortest_name(registry: &Registry, name: &str, latency: LinkLatency) -> Result<String, UnknownNameError> {
+    let variant = registry.variant(name, None)?;
+    let has_default_timeouts = latency.most_ms <= LinkLatency::default().most_ms
+        && variant.request_timeout().is_none_or(|timeout| timeout < 2 * LOCAL_REQUEST_TIMEOUT);
+    let parameters = without_defaults(registry, variant.system.base_name(), variant.parameters, has_default_timeouts);
+    Ok(with_parameters(variant, parameters))
+}
 
-        let model = model.or(registry.implied_model(variant.system));
-
-        if variant.parameters.is_empty() {
-            let name = variant.system.name.to_owned();
-            return Ok(Selection { sized_name: name.clone(), name, nodes: None, model });
-        }
-
-        let has_default_timeouts = latency.most_ms <= LinkLatency::default().most_ms
-            && variant.request_timeout().is_none_or(|timeout| timeout < 2 * LOCAL_REQUEST_TIMEOUT);
-        let parameters = without_defaults(registry, base_name, variant.parameters, has_default_timeouts);
-        Ok(Selection {
-            name: format!("{base_name}{}", without(parameters, &NODES)),
-            sized_name: format!("{base_name}{parameters}"),
-            nodes: variant.node_count(),
-            model,
-        })
+/// Returns the name of the system that has `parameters` in place of those of `variant`.
+fn with_parameters(variant: Variant, parameters: Parameters) -> String {
+    // A user's own system can have a colon in its name.
+    if variant.parameters.is_empty() {
+        return variant.system.name.to_owned();
     }
-
-    /// Returns the name in a campaign. It has the model, and the number of nodes so that this can differ between systems.
-    pub fn campaign_name(&self) -> String {
-        system_name::with_model(&self.sized_name, self.model)
-    }
+    format!("{}{parameters}", variant.system.base_name())
 }
 
 fn without(parameters: Parameters, parameter: &Parameter) -> Parameters {
@@ -96,8 +79,8 @@ fn without_defaults(registry: &Registry, system: &str, given: Parameters, has_de
 mod tests {
     use super::*;
 
-    fn select(name: &str, latency: LinkLatency) -> Selection {
-        Selection::new(&Registry::builtin(), name, None, latency).unwrap()
+    fn select(name: &str, latency: LinkLatency) -> Config {
+        Config { system: name.into(), latency, ..Config::default() }.normalized(&Registry::builtin()).unwrap()
     }
 
     #[test]
@@ -110,7 +93,7 @@ mod tests {
                 // The default of `handoff` depends on the quorums.
                 if parameter.name != "handoff" && parse_value(&parameter, value).is_ok() {
                     let name = format!("{}:{}={value}", system.name, parameter.name);
-                    assert_eq!(select(&name, LinkLatency::default()).name, system.name, "{name}");
+                    assert_eq!(select(&name, LinkLatency::default()).system, system.name, "{name}");
                     count += 1;
                 }
             }
@@ -130,7 +113,7 @@ mod tests {
             ("raft:election-timeout=300ms:reads=log", distant, "raft:election-timeout=300ms"),
             ("crdt:gossip=200ms:timeout=1s", distant, "crdt:timeout=1s"),
         ] {
-            assert_eq!(select(name, latency).name, expected);
+            assert_eq!(select(name, latency).system, expected);
         }
     }
 }

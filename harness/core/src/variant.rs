@@ -213,17 +213,6 @@ impl Variant {
         Ok(Variant { system, parameters, convergence_time, election_time, loss_reasons })
     }
 
-    /// Returns the variant of a system that no registry knows.
-    pub(crate) fn without_parameters(system: &'static System) -> Variant {
-        Variant {
-            system,
-            parameters: Parameters::DEFAULTS,
-            convergence_time: Duration::ZERO,
-            election_time: Duration::ZERO,
-            loss_reasons: None,
-        }
-    }
-
     /// Returns the number of nodes, if the name gives it.
     pub fn node_count(&self) -> Option<usize> {
         self.parameters.count(&NODES, 0)

@@ -6,6 +6,7 @@ mod inline_faults;
 pub(super) mod start_date;
 mod target;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,12 +14,10 @@ use netsplit_core::exhaustive::placements::choose_families;
 use netsplit_core::exhaustive::{Search, SearchError};
 use netsplit_core::model::{self, Model};
 use netsplit_core::plan::case::Case;
-use netsplit_core::plan::default_mix::Given;
-use netsplit_core::plan::schedule::{self, ScheduleError, ScheduleFile};
-use netsplit_core::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind, default_mix, seeds};
+use netsplit_core::plan::schedule::{self, ScheduleError};
+use netsplit_core::plan::{BadConfig, Config, LinkLatency, RedisKind, Setting, default_mix, seeds};
 use netsplit_core::registry::Registry;
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::selection::Selection;
 use netsplit_core::untrusted;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
@@ -114,63 +113,72 @@ fn parse_faults_of_one_run(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Generates a plan for each seed.
+/// The config of a command, with the registry that has its names.
 pub(super) struct PlanSource {
-    config: Config,
-    system: &'static System,
+    pub(super) config: Config,
+    pub(super) registry: Registry,
     /// The system's name with every parameter that the user gave, even if it has its default value.
     pub(super) given_name: &'static str,
-    given: Given,
-    /// The faults from `--schedule`, which replace the random faults.
-    manual_schedule: Option<ScheduleFile>,
-    registry: Registry,
 }
 
 impl PlanArguments {
-    /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
+    /// Turns the flags into a config. Fails if a name is unknown or if the schedule file cannot be read.
     pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource> {
         let registry = self.target_registry(registry)?;
-        let name = self.system(&registry)?.name;
-        let selection = Selection::new(&registry, name, self.model.level, self.latency)?;
-        super::ignored_flags::warn_about_nodes(&registry, [name], self.nodes);
-        let nodes = selection.nodes.or(self.nodes).unwrap_or_else(|| Config::default_nodes(&registry));
+        let given_name = self.system(&registry)?.name;
+        super::ignored_flags::warn_about_nodes(&registry, [given_name], self.nodes);
 
-        // The default faults follow the claims, which can depend on the number of nodes.
-        let system = registry.variant(&selection.name, Some(nodes))?.system;
-        if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
-            let name = system.name;
-            return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
-        }
-
-        let names_thresholds =
-            self.nemesis.iter().flat_map(|names| names.split('+')).any(|name| name == THRESHOLDS.name);
-        if names_thresholds && registry.hooks(system).thresholds.is_empty() {
-            return Err(CliError::usage(format!(
-                "system `{}` declares no `threshold!`; remove `thresholds`",
-                system.name
-            )));
-        }
-
+        let defaults = Config::default();
         let config = Config {
-            system: selection.name,
-            model: selection.model,
-            nodes,
+            system: given_name.to_owned(),
+            model: self.model.level,
+            workload: self.workload.clone().unwrap_or(defaults.workload),
+            nemesis: self.nemesis.clone().unwrap_or(defaults.nemesis),
+            nodes: self.nodes.unwrap_or_else(|| Config::default_nodes(&registry)),
+            clients: self.clients.unwrap_or(defaults.clients),
+            time_limit: self.time_limit.unwrap_or(defaults.time_limit),
+            rate: self.rate.unwrap_or(defaults.rate),
             redis: self.redis,
             beyond: self.beyond,
             core: self.core,
             latency: self.latency,
-            ..Config::default()
+            schedule: None,
+            left_to_seed: self.left_to_seed(),
         };
-        let mut given = Given::default();
-        given.workload.clone_from(&self.workload);
-        given.nemesis.clone_from(&self.nemesis);
-        given.nodes = selection.nodes.or(self.nodes);
-        given.time_limit = self.time_limit;
-        given.clients = self.clients;
-        given.rate = self.rate;
+        let config = config.normalized(&registry)?;
+        self.check_system(&config, &registry)?;
 
-        let source = PlanSource { config, system, given_name: name, given, manual_schedule: None, registry };
+        let source = PlanSource { config, registry, given_name };
         source.with_schedule(self.schedule.as_deref())?.with_inline_faults(&self.fault)
+    }
+
+    /// Returns the settings that have no flag. The size varies only together with the faults.
+    fn left_to_seed(&self) -> BTreeSet<Setting> {
+        let has_default_faults = self.nemesis.is_none() && self.schedule.is_none() && self.fault.is_empty();
+        let settings = [
+            self.workload.is_none().then_some(Setting::Workload),
+            has_default_faults.then_some(Setting::Nemesis),
+            (has_default_faults && self.nodes.is_none()).then_some(Setting::Nodes),
+            self.time_limit.is_none().then_some(Setting::Duration),
+            self.clients.is_none().then_some(Setting::Clients),
+            self.rate.is_none().then_some(Setting::Rate),
+        ];
+        settings.into_iter().flatten().collect()
+    }
+
+    /// Fails if the system lacks something that the flags rely on.
+    fn check_system(&self, config: &Config, registry: &Registry) -> Result<()> {
+        let system = config.variant(registry)?.system;
+        let name = system.name;
+        if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
+            return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
+        }
+
+        let names_thresholds = config.nemesis.split('+').any(|name| name == THRESHOLDS.name);
+        if names_thresholds && registry.hooks(system).thresholds.is_empty() {
+            return Err(CliError::usage(format!("system `{name}` declares no `threshold!`; remove `thresholds`")));
+        }
+        Ok(())
     }
 
     /// Returns the specified system, or the first registered system by default.
@@ -191,10 +199,8 @@ pub(super) fn first_system_config(registry: &Registry) -> Result<Config> {
 impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource> {
-        let system = registry.system(&config.system)?;
-        let given = Given::from(&config);
-        let registry = registry.clone();
-        Ok(PlanSource { config, system, given_name: system.name, given, manual_schedule: None, registry })
+        let given_name = registry.system(&config.system)?.name;
+        Ok(PlanSource { config, registry: registry.clone(), given_name })
     }
 
     /// Replaces the random faults with the schedule in the file at `path`, if a path is given.
@@ -221,54 +227,32 @@ impl PlanSource {
         describe: impl Fn(ScheduleError) -> String,
     ) -> Result<PlanSource> {
         let invalid = |reason: String| CliError::usage(format!("{origin}: {reason}"));
-        self.given.nemesis = Some(NONE.name.into());
+        self.config.nemesis = NONE.name.into();
         let case = self.generate_case(0)?;
         let schedule = schedule::read(text, &case.cluster(), case.main_phase().end);
 
-        let source = PlanSource { manual_schedule: Some(schedule.map_err(describe).map_err(invalid)?), ..self };
-        source.generate_case(0).map_err(|error| invalid(error.to_string()))?;
-        Ok(source)
-    }
-
-    /// Returns `true` if the workload or the nemesis depends on the seed.
-    pub(super) fn varies_by_seed(&self) -> bool {
-        self.given.nemesis.is_none() || self.has_varied_workload()
-    }
-
-    fn has_varied_workload(&self) -> bool {
-        self.given.workload.is_none()
-            && default_mix::workload_rotation(&self.registry, self.system, self.given.nemesis.is_some()).len() > 1
-    }
-
-    /// Returns whether the number of nodes depends on the seed.
-    fn has_varied_nodes(&self) -> bool {
-        self.given.nemesis.is_none()
-            && self.given.nodes.is_none()
-            && default_mix::example_nodes(&self.registry, self.system.name, 0).is_some()
+        self.config.schedule = Some(schedule.map_err(describe).map_err(invalid)?);
+        self.generate_case(0).map_err(|error| invalid(error.to_string()))?;
+        Ok(self)
     }
 
     pub(super) fn config_for_seed(&self, seed: u64) -> Config {
-        default_mix::choose_config(&self.registry, self.system, seed, &self.given, &self.config)
+        self.config.for_seed(seed, &self.registry)
     }
 
     /// Generates the test case for `seed`.
     pub(super) fn generate_case(&self, seed: u64) -> Result<Case, BadConfig> {
-        let case = Case::generate(seed, &self.config_for_seed(seed), &self.registry)?;
-        let Some(ScheduleFile { schedule, syncs_ms }) = self.manual_schedule.clone() else { return Ok(case) };
-        case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
-    }
-
-    /// Gives every seed the same number of nodes.
-    pub(super) fn fix_size(&mut self) {
-        self.given.nodes = Some(self.config.nodes);
+        Case::generate(seed, &self.config, &self.registry)
     }
 
     /// Prepares the exhaustive search with the seed of `case`.
     pub(super) fn search(&self, case: &Case) -> Result<Search, SearchError> {
-        let families = choose_families(case, self.given.nemesis.as_deref())?;
-        let workloads = match self.given.workload {
-            Some(_) => vec![case.workload],
-            None => default_mix::workloads_for_model(&self.registry, self.system, case.model),
+        let named_faults = (!self.config.is_left_to_seed(Setting::Nemesis)).then_some(&*self.config.nemesis);
+        let families = choose_families(case, named_faults)?;
+        let workloads = if self.config.is_left_to_seed(Setting::Workload) {
+            default_mix::workloads_for_model(&self.registry, case.system, case.model)
+        } else {
+            vec![case.workload]
         };
         let generate = |config: &Config| Case::generate(case.seed, config, &self.registry);
         Search::new(&self.config_for_seed(case.seed), &workloads, &families, &generate)
@@ -284,7 +268,7 @@ impl PlanSource {
         };
         let own_scenario = scenario(case.seed);
         let candidates =
-            seeds::replacements(case.seed, &case.nemesis, &*case.deployment).filter(|_| self.manual_schedule.is_none());
+            seeds::replacements(case.seed, &case.nemesis, &*case.deployment).filter(|_| self.config.schedule.is_none());
         candidates.filter(move |seed| scenario(*seed) == own_scenario)
     }
 

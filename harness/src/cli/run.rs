@@ -21,6 +21,7 @@ use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::{Overall, Signature};
 use netsplit_core::optional_step;
+use netsplit_core::plan::Setting;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 
@@ -101,7 +102,7 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let mut source = arguments.plan.plan_source(registry)?;
     if arguments.exhaustive {
-        source.fix_size();
+        source.config.left_to_seed.remove(&Setting::Nodes);
     }
     let seeds = arguments.seeds.or_first();
 
@@ -314,7 +315,7 @@ impl Batch<'_> {
     fn print_seed(&self, run: &FinishedRun) {
         let layout = match self.seed_count() {
             1 => Layout::Single,
-            _ if self.source.varies_by_seed() => Layout::VariedRange,
+            _ if self.source.varies_scenario(&run.case) => Layout::VariedRange,
             _ => Layout::Range,
         };
         print_run(run, layout);

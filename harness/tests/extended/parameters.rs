@@ -7,8 +7,8 @@ use netsplit::judge::Overall;
 use netsplit::plan::Config;
 use netsplit::registry::Registry;
 use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::Setting;
 use netsplit_core::plan::case::Case;
-use netsplit_core::plan::default_mix::choose_workload_and_nemeses;
 use netsplit_systems::system::Level;
 use netsplit_systems::system::parameters::{Domain, Parameter, Value};
 
@@ -84,12 +84,9 @@ fn prerequisites(parameter: &Parameter) -> &'static str {
 /// Returns the history of a small run with the default workload and faults of `design`.
 fn default_history(design: &str, parameters: &str, seed: u64) -> String {
     let registry = Registry::builtin();
-    let (workload, nemesis) = choose_workload_and_nemeses(
-        &registry,
-        registry.system(design).expect("the design is registered"),
-        seed,
-        (None, None),
-    );
+    let defaults = Config { system: design.into(), ..Config::default() };
+    let Config { workload, nemesis, .. } =
+        defaults.leaving_to_seed([Setting::Workload, Setting::Nemesis]).for_seed(seed, &registry);
     let config = Config {
         system: format!("{design}{parameters}"),
         workload,

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use netsplit_core::plan::Setting;
 use netsplit_core::system_name::split_model;
 use netsplit_programs::ProgramRegistry;
 use netsplit_programs::config_types::ProgramCluster;
@@ -46,7 +47,7 @@ impl fmt::Display for Cell {
     }
 }
 
-/// The size and load of each run.
+/// The part of a [`Config`] that the cells of a campaign share, as its files store it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunSize {
@@ -75,8 +76,14 @@ impl Default for RunSize {
 impl RunSize {
     /// Returns the default size with a main phase of the given length.
     pub fn with_length(length: Duration) -> RunSize {
-        let Config { nodes, clients, rate, beyond, latency, .. } = Config::default();
-        RunSize { nodes, clients, length_ms: to_millis(length), rate, beyond, latency }
+        RunSize::from(&Config { time_limit: length, ..Config::default() })
+    }
+}
+
+impl From<&Config> for RunSize {
+    fn from(config: &Config) -> RunSize {
+        let Config { nodes, clients, time_limit, rate, beyond, latency, .. } = *config;
+        RunSize { nodes, clients, length_ms: to_millis(time_limit), rate, beyond, latency }
     }
 }
 
@@ -109,7 +116,7 @@ impl RunParams {
         Ok(Trial::run(self.generate_case(registry)?)?)
     }
 
-    fn config(&self) -> Config {
+    pub(super) fn config(&self) -> Config {
         let RunParams { cell, size, .. } = self.clone();
         let (variant, model) = split_model(&cell.system);
         Config {
@@ -134,22 +141,10 @@ impl RunParams {
 
     /// Returns the command that runs these parameters with the given seed or seed range.
     pub fn rerun_command_for_seeds(&self, seeds: &str) -> String {
-        let RunParams { cell, size, cluster, .. } = self;
-        let Config { system, model, .. } = self.config();
-        let duration_arg =
-            humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");
-        let latency_flag =
-            if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
-        let args = format!(
-            "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {duration_arg} --rate {}{}{latency_flag}",
-            netsplit_programs::deployment_of(cluster.as_ref()).system_flags(&system, model),
-            cell.workload,
-            cell.nemesis.replace(',', "+"),
-            size.nodes,
-            size.clients,
-            size.rate,
-            if size.beyond { " --unclaimed-faults" } else { "" },
-        );
-        Launcher::for_system(&system).run_command(&args, seeds)
+        let config = self.config();
+        let system = netsplit_programs::deployment_of(self.cluster.as_ref()).system_flags(&config.system, config.model);
+        let [workload, nemesis] = [Setting::Workload, Setting::Nemesis].map(|setting| config.flag(setting));
+        let args = format!("run {system} {workload} {nemesis}{}", config.explicit_flags());
+        Launcher::for_system(&config.system).run_command(&args, seeds)
     }
 }

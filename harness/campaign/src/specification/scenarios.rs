@@ -2,7 +2,8 @@
 //! claims a guarantee.
 
 use netsplit_core::model::Model;
-use netsplit_core::selection::Selection;
+use netsplit_core::selection::shortest_name;
+use netsplit_core::system_name::with_model;
 use netsplit_runtime::system::System;
 
 use super::cell::Cell;
@@ -54,8 +55,10 @@ impl ScenarioSelection {
 
         let mut scenarios = SelectedScenarios::default();
         for name in names {
-            let selection = Selection::new(registry, name, model, LinkLatency::default())?;
-            let system = registry.variant(&selection.name, selection.nodes.or(nodes))?.system;
+            let short_name = shortest_name(registry, name, LinkLatency::default())?;
+            let variant = registry.variant(&short_name, None)?;
+            let system = registry.variant(&short_name, variant.node_count().or(nodes))?.system;
+            let model = model.or(registry.implied_model(variant.system));
             let is_included = |nemesis: &str| self.includes(system, nemesis, registry);
 
             let mut nemeses = requested_nemeses.clone();
@@ -66,7 +69,7 @@ impl ScenarioSelection {
 
             let mut workloads = requested_workloads.clone();
             if workloads.is_empty() {
-                workloads = default_mix::workloads_for_model(registry, system, selection.model);
+                workloads = default_mix::workloads_for_model(registry, system, model);
             }
             if workloads.is_empty() || nemeses.is_empty() {
                 scenarios.left_out.push(format!("no default workload or fault applies to `{name}`"));
@@ -77,12 +80,12 @@ impl ScenarioSelection {
                     scenarios.left_out.push(error.to_string());
                     continue;
                 }
-                if let Some(model) = selection.model.filter(|model| !model.is_refutable_by(workload)) {
+                if let Some(model) = model.filter(|model| !model.is_refutable_by(workload)) {
                     scenarios.left_out.push(default_mix::describe_untestable_model(registry, system, workload, model));
                     continue;
                 }
                 for nemesis in &nemeses {
-                    let cell = Cell::new(&selection.campaign_name(), workload.name, nemesis);
+                    let cell = Cell::new(&with_model(&short_name, model), workload.name, nemesis);
                     scenarios.add(cell, is_included(nemesis) || self.beyond);
                 }
             }

@@ -4,10 +4,11 @@
 //! The campaign stores 0 for each value that the user did not set. A plan never accepts 0, so the marker cannot be
 //! confused with a value in an older `campaign.json`.
 
+use netsplit_core::plan::{Config, Setting};
+use netsplit_programs::ProgramRegistry;
 use netsplit_programs::config_types::ProgramCluster;
 
-use super::cell::RunSize;
-use crate::plan::default_mix;
+use super::cell::{RunParams, RunSize};
 use crate::registry::Registry;
 
 /// Returns whether the default load and duration of a campaign for `cluster` depend on the seed.
@@ -15,26 +16,21 @@ pub(crate) fn applies_to(cluster: &ProgramCluster) -> bool {
     !cluster.application.actions.is_empty() || cluster.application.recovery.is_some()
 }
 
-/// Replaces each 0 in `size` with the default value for `seed`. The names in `nemeses` are separated by commas.
-pub(crate) fn resolve(size: RunSize, cluster: &ProgramCluster, nemeses: &str, seed: u64) -> RunSize {
-    let registry = Registry::builtin().with_cluster(cluster);
-    let (clients, rate) = default_mix::default_load(&registry, cluster.system(), seed, nemeses);
-    let length = default_mix::default_duration(&registry, cluster.system(), seed, nemeses);
-    RunSize {
-        clients: if size.clients == 0 { clients } else { size.clients },
-        length_ms: if size.length_ms == 0 { RunSize::with_length(length).length_ms } else { size.length_ms },
-        rate: if size.rate == 0 { rate } else { size.rate },
-        ..size
+/// Returns the size of the run, with the choice of its seed in place of each 0.
+pub(crate) fn resolve(params: &RunParams) -> RunSize {
+    let mut config = params.config();
+    if config.nodes == 0 {
+        config.nodes = Config::default().nodes;
+        config.left_to_seed.insert(Setting::Nodes);
     }
-}
 
-/// Replaces a node count of 0 with the default count of `system` for `seed`.
-pub(crate) fn resolve_nodes(size: RunSize, system: &str, seed: u64) -> RunSize {
-    if size.nodes > 0 {
-        return size;
+    let application = params.cluster.as_ref().filter(|cluster| applies_to(cluster));
+    if application.is_some() {
+        config.left_to_seed.extend((config.clients == 0).then_some(Setting::Clients));
+        config.left_to_seed.extend(config.time_limit.is_zero().then_some(Setting::Duration));
+        config.left_to_seed.extend((config.rate == 0).then_some(Setting::Rate));
     }
-    let nodes = default_mix::example_nodes(&Registry::builtin(), system, seed);
-    RunSize { nodes: nodes.unwrap_or(RunSize::default().nodes), ..size }
+    RunSize::from(&config.for_seed(params.seed, &Registry::builtin().with_optional_cluster(application)))
 }
 
 #[cfg(test)]
@@ -45,7 +41,6 @@ mod tests {
     use netsplit_programs::config_types::application::topology::Topology;
 
     use super::*;
-    use crate::plan::Config;
     use crate::plan::case::Case;
     use crate::specification::options::CampaignOptions;
     use crate::specification::shard::Shard;
@@ -69,20 +64,10 @@ mod tests {
     #[test]
     fn an_application_gets_the_same_plans_as_in_a_single_run() {
         let registry = application_registry();
-        let (spec, system) = (build_spec(CampaignOptions::default(), &registry), registry.systems()[0]);
+        let spec = build_spec(CampaignOptions::default(), &registry);
+        let open = [Setting::Workload, Setting::Nemesis, Setting::Duration, Setting::Clients, Setting::Rate];
+        let config = Config::for_first_system(&registry).unwrap().leaving_to_seed(open);
         for seed in 0..12 {
-            let (workload, nemesis) = default_mix::choose_workload_and_nemeses(&registry, system, seed, (None, None));
-            let (clients, rate) = default_mix::default_load(&registry, system, seed, &nemesis);
-            let config = Config {
-                system: system.name.into(),
-                nodes: Config::default_nodes(&registry),
-                time_limit: default_mix::default_duration(&registry, system, seed, &nemesis),
-                workload,
-                nemesis,
-                clients,
-                rate,
-                ..Config::default()
-            };
             let case = spec.run_params(&spec.cells[0], seed).generate_case(&registry).unwrap();
             assert_eq!(case.plan, Case::generate(seed, &config, &registry).unwrap().plan, "seed {seed}");
         }

@@ -248,10 +248,8 @@ impl Spec {
 
     /// Returns the parameters for running `cell` with `seed`.
     pub fn run_params(&self, cell: &Cell, seed: u64) -> RunParams {
-        let application = self.cluster.as_ref().filter(|cluster| seed_load::applies_to(cluster));
-        let size = application.map_or(self.size, |cluster| seed_load::resolve(self.size, cluster, &cell.nemesis, seed));
-        let size = seed_load::resolve_nodes(size, cell.system_name(), seed);
-        RunParams { cell: cell.clone(), size, seed, cluster: self.cluster.clone() }
+        let params = RunParams { cell: cell.clone(), size: self.size, seed, cluster: self.cluster.clone() };
+        RunParams { size: seed_load::resolve(&params), ..params }
     }
 
     /// Returns `campaign`, followed by the name if the campaign has one.

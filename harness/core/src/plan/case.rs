@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use netsplit_checker::Checker;
 use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
-use netsplit_nemesis::{Cluster, Fault};
+use netsplit_nemesis::{Cluster, Fault, NONE};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::Parameter;
@@ -17,6 +17,8 @@ use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::ping::{PING, PING_API};
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
+use super::MANUAL_NEMESIS;
+use super::schedule::ScheduleFile;
 use crate::deployment::{ClientRun, NodeKind, PlannedDeployment};
 use crate::hooks::Hooks;
 use crate::model::Model;
@@ -39,6 +41,7 @@ pub struct Case {
     pub workload: &'static Workload,
     /// The registry in which the names were resolved.
     pub registry: Registry,
+    variant: Variant,
 }
 
 impl Deref for Case {
@@ -59,9 +62,17 @@ impl std::fmt::Debug for Case {
 impl Case {
     /// Generates the case for `seed`.
     pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
-        let plan = generate_plan(seed, config, registry)?;
-        let case = Case::from_plan(plan, registry)?;
-        registry.deployment().finish_case(case)
+        let mut config = config.for_seed(seed, registry);
+        let manual_faults = config.schedule.take();
+        if manual_faults.is_some() {
+            config.nemesis = NONE.name.into();
+        }
+
+        let plan = generate_plan(seed, &config, registry)?;
+        let case = registry.deployment().finish_case(Case::from_plan(plan, registry)?)?;
+
+        let Some(ScheduleFile { schedule, syncs_ms }) = manual_faults else { return Ok(case) };
+        case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
     }
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
@@ -72,7 +83,8 @@ impl Case {
         }
 
         let registry = registry.with_deployment(&plan.deployment);
-        let system = registry.variant(&plan.system, Some(plan.nodes.len()))?.system;
+        let variant = registry.variant(&plan.system, Some(plan.nodes.len()))?;
+        let system = variant.system;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
 
@@ -82,14 +94,12 @@ impl Case {
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes)).map_err(BadConfig::Inconsistent)?;
 
-        Ok(Case { plan, system, workload, registry })
+        Ok(Case { plan, system, workload, registry, variant })
     }
 
     /// Returns the parameters of the system, and what follows from them.
     pub fn variant(&self) -> Variant {
-        self.registry
-            .variant(&self.plan.system, Some(self.nodes.len()))
-            .unwrap_or_else(|_| Variant::without_parameters(self.system))
+        self.variant
     }
 
     /// Returns the system's thresholds that the plan makes small, each with its value.

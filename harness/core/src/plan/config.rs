@@ -1,13 +1,16 @@
 //! What the user chose for a run. [`Case::generate`](super::case::Case::generate) combines it with a seed.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::LinkLatency;
+use super::schedule::ScheduleFile;
 use crate::deployment::NodeSettings;
 use crate::model::Model;
-use crate::registry::Registry;
+use crate::registry::{Registry, UnknownNameError};
+use crate::variant::Variant;
 
 /// The Redis implementation that a run uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
@@ -20,9 +23,40 @@ pub enum RedisKind {
     Server,
 }
 
-/// The user's settings for a run. The seed determines everything else.
+/// A setting that the user can leave to the seed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Setting {
+    /// [`Config::workload`]
+    Workload,
+    /// [`Config::nemesis`]
+    Nemesis,
+    /// [`Config::nodes`]
+    Nodes,
+    /// [`Config::time_limit`]
+    Duration,
+    /// [`Config::clients`]
+    Clients,
+    /// [`Config::rate`]
+    Rate,
+}
+
+impl Setting {
+    /// Returns the flag that fixes the setting.
+    pub fn flag(self) -> &'static str {
+        match self {
+            Setting::Workload => "--workload",
+            Setting::Nemesis => "--nemesis",
+            Setting::Nodes => "--nodes",
+            Setting::Duration => "--duration",
+            Setting::Clients => "--clients",
+            Setting::Rate => "--rate",
+        }
+    }
+}
+
+/// The user's settings for a run, from flags, a campaign or a `#[test]`. The seed determines everything else.
 ///
-/// A capsule stores them, and an earlier capsule gets the default of a setting that it lacks.
+/// A capsule stores them with the choices of its seed. An earlier capsule gets the default of a setting that it lacks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
@@ -52,6 +86,12 @@ pub struct Config {
     pub core: bool,
     /// The base latency of network links, without any fault.
     pub latency: LinkLatency,
+    /// Hand-written faults, which replace those of the nemeses. A capsule has them as its schedule.
+    #[serde(skip)]
+    pub schedule: Option<ScheduleFile>,
+    /// The settings that [each seed chooses](Config::for_seed) in place of the values above.
+    #[serde(skip)]
+    pub left_to_seed: BTreeSet<Setting>,
 }
 
 impl Default for Config {
@@ -69,6 +109,8 @@ impl Default for Config {
             beyond: false,
             core: false,
             latency: LinkLatency::default(),
+            schedule: None,
+            left_to_seed: BTreeSet::new(),
         }
     }
 }
@@ -81,6 +123,24 @@ impl Config {
         let workload = registry.first_supported_workload(system)?;
         let nodes = Config::default_nodes(registry);
         Some(Config { system: system.name.into(), workload: workload.name.into(), nodes, ..Config::default() })
+    }
+
+    /// Resolves the system. A name such as `quorum:nodes=3` overrides the number of nodes.
+    pub fn variant(&self, registry: &Registry) -> Result<Variant, UnknownNameError> {
+        let named_count = registry.variant(&self.system, None)?.node_count();
+        registry.variant(&self.system, Some(named_count.unwrap_or(self.nodes)))
+    }
+
+    /// Lets each seed choose `settings`.
+    #[must_use]
+    pub fn leaving_to_seed(mut self, settings: impl IntoIterator<Item = Setting>) -> Config {
+        self.left_to_seed.extend(settings);
+        self
+    }
+
+    /// Returns whether each seed chooses `setting`.
+    pub fn is_left_to_seed(&self, setting: Setting) -> bool {
+        self.left_to_seed.contains(&setting)
     }
 
     /// Sets the number of clients and the rate to their default values for `seed`.
@@ -98,26 +158,51 @@ impl Config {
         registry.node_kind().settings().default_nodes
     }
 
-    /// Returns the command-line flags for all settings that differ from the defaults, excluding the system, workload
-    /// and nemesis names. Each flag has a leading space.
+    /// Returns the flags that repeat the run, apart from its system, model, workload and nemeses. Each has a leading space.
+    /// A flag is omitted if a command without it has the same value, or if the seed chooses the value.
     pub fn non_default_flags(&self, registry: &Registry) -> String {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
-        let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
         let load_varies = registry.node_kind().server().is_some();
-        let duration_varies = registry.deployment().varies_duration();
-        [
-            (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
-            (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
-            (duration_varies || self.time_limit != defaults.time_limit, format!(" --duration {duration_text}")),
-            (load_varies || self.rate != defaults.rate, format!(" --rate {}", self.rate)),
-            (self.redis == RedisKind::Server, " --redis server".to_owned()),
-            (!self.latency.is_default(), format!(" --latency {}", self.latency)),
-            (self.core, " --core".to_owned()),
-            (self.beyond, " --unclaimed-faults".to_owned()),
-        ]
-        .into_iter()
-        .filter_map(|(is_needed, flag)| is_needed.then_some(flag))
-        .collect()
+        let is_needed = |setting| match setting {
+            _ if self.is_left_to_seed(setting) => false,
+            Setting::Clients | Setting::Rate if load_varies => true,
+            Setting::Duration if registry.deployment().varies_duration() => true,
+            _ => self.value(setting) != defaults.value(setting),
+        };
+        self.flags(is_needed)
+    }
+
+    /// Like [`Config::non_default_flags`], but always includes the size and the load.
+    pub fn explicit_flags(&self) -> String {
+        self.flags(|_| true)
+    }
+
+    fn flags(&self, is_needed: impl Fn(Setting) -> bool) -> String {
+        let size = [Setting::Nodes, Setting::Clients, Setting::Duration, Setting::Rate];
+        let size_flags = size.map(|setting| is_needed(setting).then(|| self.flag(setting)));
+        let other_flags = [
+            (self.redis == RedisKind::Server).then(|| "--redis server".to_owned()),
+            (!self.latency.is_default()).then(|| format!("--latency {}", self.latency)),
+            self.core.then(|| "--core".to_owned()),
+            self.beyond.then(|| "--unclaimed-faults".to_owned()),
+        ];
+        size_flags.into_iter().chain(other_flags).flatten().flat_map(|flag| [" ".to_owned(), flag]).collect()
+    }
+
+    /// Returns the flag that fixes `setting` at its value, such as `--nodes 3`.
+    pub fn flag(&self, setting: Setting) -> String {
+        format!("{} {}", setting.flag(), self.value(setting))
+    }
+
+    fn value(&self, setting: Setting) -> String {
+        match setting {
+            Setting::Workload => self.workload.clone(),
+            Setting::Nemesis => self.nemesis.replace(',', "+"),
+            Setting::Nodes => self.nodes.to_string(),
+            Setting::Duration => humantime::format_duration(self.time_limit).to_string().replace(' ', ""),
+            Setting::Clients => self.clients.to_string(),
+            Setting::Rate => self.rate.to_string(),
+        }
     }
 }
 

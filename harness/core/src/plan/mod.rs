@@ -30,7 +30,7 @@ use serde::{Deserialize, Serialize};
 use crate::deployment::{NodeSettings, PlannedDeployment};
 use crate::model::Model;
 use crate::registry::{UnknownNameError, UnsupportedWorkloadError};
-pub use config::{Config, RedisKind};
+pub use config::{Config, RedisKind, Setting};
 pub use latency::{Delay, Latency, LinkLatency};
 
 /// The version of a plan's layout. [`crate::capsule::migration`] converts the stored plans of earlier formats.

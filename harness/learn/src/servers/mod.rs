@@ -22,8 +22,7 @@ use netsplit_programs::servers::BuiltInServer;
 use crate::judge::{Overall, Signature};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
-use crate::plan::default_mix::choose_workload_and_nemeses;
-use crate::plan::{BadConfig, Config};
+use crate::plan::{BadConfig, Config, Setting};
 use crate::registry::Registry;
 use crate::shrink::{Options, ShrinkResult, shrink};
 use crate::{costs, date};
@@ -147,9 +146,8 @@ fn run_seeds(
 /// Returns the case that `netsplit run` generates for `seed`.
 fn generate_case(seed: u64, registry: &Registry) -> Result<Case, BadConfig> {
     let defaults = Config::for_first_system(registry).expect("a built-in server has a workload");
-    let (workload, nemesis) =
-        choose_workload_and_nemeses(registry, registry.system(&defaults.system)?, seed, (None, None));
-    Case::generate(seed, &Config { workload, nemesis, ..defaults }.with_default_load(seed, registry), registry)
+    let open = [Setting::Workload, Setting::Nemesis, Setting::Clients, Setting::Rate];
+    Case::generate(seed, &defaults.leaving_to_seed(open), registry)
 }
 
 /// Runs the server's version command and returns the first dotted number in its output.

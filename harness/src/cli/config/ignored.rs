@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
-use netsplit_programs::config_types::ProgramConfig;
 
 use super::PlanSource;
 use crate::cli::{ignored_flags, output};
@@ -15,15 +14,15 @@ use crate::cli::{ignored_flags, output};
 const MAX_COMPARED_SEEDS: usize = 64;
 
 /// A flag that sets a field of [`Config`].
-pub(super) struct PlanFlag {
-    pub(super) name: &'static str,
+struct PlanFlag {
+    name: &'static str,
     /// Gives the field its default value.
-    pub(super) reset: fn(&mut Config),
+    reset: fn(&mut Config),
     /// The end of the warning.
     context: &'static str,
 }
 
-pub(super) const PLAN_FLAGS: [PlanFlag; 6] = [
+const PLAN_FLAGS: [PlanFlag; 6] = [
     PlanFlag {
         name: "--clients",
         reset: |config| config.clients = Config::default().clients,
@@ -62,10 +61,7 @@ impl PlanSource {
         if first_case.system.redis.is_none() {
             ignored_flags::warn(&["--redis"], "to a system that does not use Redis");
         }
-        if first_case.plan.program_config().is_some_and(|cluster| cluster.real_time) {
-            ignored_flags::warn(&["--date"], "in real-time mode, in which programs see the real date");
-        }
-        if self.manual_schedule.is_some() {
+        if self.config.schedule.is_some() {
             warn_about_early_fault(first_case);
         }
 
@@ -78,7 +74,7 @@ impl PlanSource {
 
     /// Returns `false` if the flag has its default value, because the comparison then shows nothing.
     fn has_same_plan_without(&self, flag: &PlanFlag, seed: u64) -> bool {
-        let config = self.config_for_seed(seed);
+        let config = Config { schedule: None, ..self.config_for_seed(seed) };
         let mut reset_config = config.clone();
         (flag.reset)(&mut reset_config);
         if reset_config == config {

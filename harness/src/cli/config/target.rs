@@ -35,6 +35,9 @@ impl PlanArguments {
         if self.real_time {
             cluster = cluster.into_real_time();
         }
+        if cluster.real_time {
+            crate::cli::ignored_flags::warn(&["--date"], "in real-time mode, in which programs see the real date");
+        }
         let registry = registry.with_cluster(&cluster);
 
         // Only generated faults depend on the programs' timeouts.

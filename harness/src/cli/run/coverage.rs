@@ -2,7 +2,6 @@
 
 use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
-use netsplit_programs::config_types::ProgramConfig;
 use netsplit_programs::diagnosis::checks::goals::{Goals, describe_miss, describe_unreached_marks};
 
 use super::FinishedRun;
@@ -42,7 +41,8 @@ pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64, requi
     let mut goals = Goals::default();
     finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.notes.goals));
     let missed_goals = goals.missed();
-    if finished_runs.iter().all(|run| run.case.program_config().is_none()) && !missed_goals.is_empty() {
+    let has_marks = finished_runs.iter().any(|run| !run.case.registry.hooks(run.case.system).marks.is_empty());
+    if has_marks && !missed_goals.is_empty() {
         let marks = describe_unreached_marks(&missed_goals);
         if require_coverage {
             warn(&format!("--require-coverage was not met: {marks}"));

@@ -13,7 +13,6 @@ use netsplit_programs::diagnosis::checks::goals::Goals;
 use netsplit_programs::diagnosis::{guesses, recovery, server_errors};
 
 use super::seed_output::describe_seed_settings;
-use crate::cli::config::PlanSource;
 use crate::cli::output::{is_verbose, print_info};
 use crate::cli::{bytecode_hint, crashes};
 
@@ -34,14 +33,14 @@ pub(in crate::cli) struct ProgramNotes {
 
 impl ProgramNotes {
     /// Collects the notes, and warns if missing Python bytecode slowed the run down.
-    pub(super) fn collect(trial: &Trial, source: &PlanSource) -> ProgramNotes {
+    pub(super) fn collect(trial: &Trial) -> ProgramNotes {
         let Trial { case, recording, results, .. } = trial;
         bytecode_hint::warn_about_missing_bytecode(&recording.files_read);
         let operations = recording.history.operations().unwrap_or_default();
 
         let activity = Activity::from_run(case, recording);
 
-        let mut details = describe_load(case, source);
+        let mut details = describe_load(case);
         details.extend(describe_seed_settings(case));
         details.extend(activity.lines());
         details.extend(server_errors::describe_tolerated(case, recording, &operations));
@@ -62,11 +61,11 @@ impl ProgramNotes {
 }
 
 /// Describes the load of a server's clients, with one string per line.
-fn describe_load(case: &Case, source: &PlanSource) -> Vec<String> {
+fn describe_load(case: &Case) -> Vec<String> {
     let node_kind = case.node_kind();
     let Some(server) = node_kind.server() else { return Vec::new() };
 
-    let Config { clients, rate, .. } = source.config_for_seed(case.seed);
+    let Some(Config { clients, rate, .. }) = case.config else { return Vec::new() };
     let load_summary =
         format!("{}, {} per second", format_count(clients, "client"), format_count(rate as usize, "operation"));
     let keys = server.key_distribution(case.workload, case.seed).map(|keys| keys.to_string());

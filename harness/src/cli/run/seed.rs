@@ -92,7 +92,7 @@ impl Batch<'_> {
             anomaly_name: has_failed.then(name_anomaly).flatten(),
             success_percent,
             longest_pause,
-            notes: ProgramNotes::collect(&trial, &self.source),
+            notes: ProgramNotes::collect(&trial),
             log_lines: if self.print_log { format_node_logs(&trial) } else { Vec::new() },
             failure: has_failed.then_some(trial),
         })

@@ -9,7 +9,6 @@ use netsplit_core::report::{assessment_text, format_count};
 use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
-use netsplit_programs::config_types::ProgramConfig;
 use serde_json::json;
 
 use super::FinishedRun;
@@ -79,14 +78,13 @@ fn print_text(run: &FinishedRun, layout: Layout) {
         None => assessment_text::guarantees(&run.assessment),
     };
     let inputs = match layout {
-        Layout::VariedRange if case.program_config().is_none() => format_scenario(case) + &format_size(case),
-        Layout::VariedRange => format_scenario(case),
+        Layout::VariedRange => format_scenario(case) + &format_size(case),
         _ => format_activity(run),
     };
     let mut lines = vec![format!("{subject} · {inputs}")];
 
-    // The runs of real programs differ in more than their seeds, and take long enough to be read one by one.
-    if is_verbose() || case.program_config().is_some() {
+    // Expensive runs take long enough to be read one by one.
+    if is_verbose() || case.settings().has_expensive_runs {
         lines.extend((layout == Layout::VariedRange).then(|| format_activity(run)));
         lines.extend_from_slice(&run.notes.details);
         lines.extend(describe_failure(run));

@@ -82,8 +82,8 @@ fn a_preset_is_its_parameters_and_a_model() {
 
     let mut count = 0;
     for (preset, parameters) in presets {
-        let selection = crate::selection::Selection::new(&registry, preset, None, Config::default().latency).unwrap();
-        let by_name = run(&selection.campaign_name(), "retarget", "partition,crash");
+        let config = Config { system: preset.into(), ..Config::default() }.normalized(&registry).unwrap();
+        let by_name = run(&crate::system_name::with_model(&config.system, config.model), "retarget", "partition,crash");
         let by_parameters = run(&format!("{parameters}@linearizable"), "retarget", "partition,crash");
 
         assert_eq!(by_name.results.verdicts, by_parameters.results.verdicts, "{preset}");

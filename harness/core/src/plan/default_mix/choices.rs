@@ -1,6 +1,6 @@
 //! Makes every choice of a seed that a command has left open.
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use netsplit_nemesis::application::COMMAND;
 use netsplit_nemesis::chain::CHAIN;
@@ -21,40 +21,8 @@ use rand::seq::IndexedRandom;
 use super::nemeses::{FaultScope, has_family};
 use super::size::{example_duration, example_nodes};
 use super::workloads::WorkloadTurn;
-use super::{default_duration, default_load};
-use crate::plan::Config;
+use crate::plan::{Config, Setting};
 use crate::registry::Registry;
-
-/// The settings that a command gives. The seed chooses the others.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Given {
-    /// See [`Config::workload`].
-    pub workload: Option<String>,
-    /// See [`Config::nemesis`].
-    pub nemesis: Option<String>,
-    /// See [`Config::nodes`].
-    pub nodes: Option<usize>,
-    /// See [`Config::time_limit`].
-    pub time_limit: Option<Duration>,
-    /// See [`Config::clients`].
-    pub clients: Option<usize>,
-    /// See [`Config::rate`].
-    pub rate: Option<u32>,
-}
-
-impl From<&Config> for Given {
-    fn from(config: &Config) -> Given {
-        Given {
-            workload: Some(config.workload.clone()),
-            nemesis: Some(config.nemesis.clone()),
-            nodes: Some(config.nodes),
-            time_limit: Some(config.time_limit),
-            clients: Some(config.clients),
-            rate: Some(config.rate),
-        }
-    }
-}
 
 /// The equally likely numbers of clients. Few clients leave long silences, and many clients race for the same keys.
 const CLIENT_COUNTS: [usize; 4] = [5, 10, 10, 20];
@@ -62,19 +30,31 @@ const CLIENT_COUNTS: [usize; 4] = [5, 10, 10, 20];
 /// The equally likely numbers of operations per second.
 const RATES: [u32; 4] = [40, 70, 70, 140];
 
-/// Returns `base` with the `given` settings, and with the choices of `seed` for the others.
-pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Given, base: &Config) -> Config {
+impl Config {
+    /// Returns the config with the choices of `seed` for the settings that are left to it.
+    #[must_use]
+    pub fn for_seed(&self, seed: u64, registry: &Registry) -> Config {
+        if self.left_to_seed.is_empty() {
+            return self.clone();
+        }
+        // The generation of the plan reports an unknown system.
+        self.variant(registry).map_or_else(|_| self.clone(), |variant| choose(registry, variant.system, seed, self))
+    }
+}
+
+fn choose(registry: &Registry, system: &System, seed: u64, config: &Config) -> Config {
+    let chooses_faults = config.is_left_to_seed(Setting::Nemesis);
     let rng = &mut labeled_rng(seed, "default faults");
 
     // Consecutive seeds rotate through the workloads that can test the model.
-    let turn = WorkloadTurn::new(registry, system, seed, given, base.model);
+    let turn = WorkloadTurn::new(registry, system, seed, config);
 
     // They rotate through the main faults in a cycle of another length, so that every pair occurs.
     let scope = FaultScope::new(registry, system, seed > 0 && rng.random_ratio(6, 10));
     let mut faults: Vec<&Nemesis> = scope.main_faults(seed, turn.cycle_length).iter().collect();
 
     // Seed 0 is the run that a new user reads, and a run without faults must answer every request.
-    let has_default_faults = given.nemesis.is_none() && registry.node_kind().settings().varies_default_mix;
+    let has_default_faults = chooses_faults && registry.node_kind().settings().varies_default_mix;
     let varies_world = seed > 0 && faults[0].name != NONE.name;
 
     // Background faults. The first three barely slow a system down, so they hide no bug.
@@ -104,27 +84,27 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
     }
 
     let nemesis = registry.deployment().default_nemeses(system, seed, turn.visit_index, nemesis);
-    let nemesis = given.nemesis.clone().unwrap_or(nemesis);
+    let nemesis = if chooses_faults { nemesis } else { config.nemesis.clone() };
 
     // The load varies for every Rust system, but the size varies only for the examples.
-    let (mut clients, mut rate) = default_load(registry, system, seed, &nemesis);
+    let mut load = registry.deployment().default_load(registry, system, seed, &nemesis);
     if has_default_faults && varies_world {
-        clients = *CLIENT_COUNTS.choose(rng).expect("the list is not empty");
-        rate = *RATES.choose(rng).expect("the list is not empty");
+        load.clients = *CLIENT_COUNTS.choose(rng).expect("the list is not empty");
+        load.rate = *RATES.choose(rng).expect("the list is not empty");
     }
-    let nodes = example_nodes(registry, system.name, seed).filter(|_| has_default_faults);
-    let time_limit = example_duration(registry, system.name, seed).filter(|_| has_default_faults);
+    if has_default_faults {
+        load.duration = example_duration(registry, system.name, seed).unwrap_or(load.duration);
+    }
 
-    Config {
-        workload: turn.name,
-        nodes: given.nodes.or(nodes).unwrap_or(base.nodes),
-        time_limit: given
-            .time_limit
-            .or(time_limit)
-            .unwrap_or_else(|| default_duration(registry, system, seed, &nemesis)),
-        clients: given.clients.unwrap_or(clients),
-        rate: given.rate.unwrap_or(rate),
-        nemesis,
-        ..base.clone()
+    let mut chosen = Config { workload: turn.name, nemesis, left_to_seed: BTreeSet::new(), ..config.clone() };
+    for setting in &config.left_to_seed {
+        match setting {
+            Setting::Workload | Setting::Nemesis => {}
+            Setting::Nodes => chosen.nodes = example_nodes(registry, system.name, seed).unwrap_or(config.nodes),
+            Setting::Duration => chosen.time_limit = load.duration,
+            Setting::Clients => chosen.clients = load.clients,
+            Setting::Rate => chosen.rate = load.rate,
+        }
     }
+    chosen
 }

@@ -2,7 +2,7 @@
 //! that the system claims to tolerate. Ping-pong and the link shorteners also get partitions and crashes.
 //!
 //! A bug often appears only with a specific workload and a specific kind of fault, in a world with slow disks or small
-//! thresholds. `choose_config` makes all these choices.
+//! thresholds. [`Config::for_seed`](super::Config::for_seed) makes all these choices.
 
 mod choices;
 mod nemeses;
@@ -22,9 +22,7 @@ use netsplit_nemesis::swarm::SWARM;
 use netsplit_runtime::system::{Offer, System};
 
 use crate::hooks::Hooks;
-use crate::plan::Config;
 use crate::registry::Registry;
-pub use choices::{Given, choose_config};
 pub use nemeses::join_tolerated_nemeses;
 use nemeses::tolerates_all;
 pub(crate) use size::is_example;
@@ -34,21 +32,6 @@ pub use workloads::{
     describe_untestable_model, rotated_workloads, workload_for_model, workload_rotation, workloads_for_model,
 };
 
-/// Returns the workload name and the comma-separated nemesis names for `seed`. The values in `overrides` override the
-/// rotation.
-pub fn choose_workload_and_nemeses(
-    registry: &Registry,
-    system: &System,
-    seed: u64,
-    overrides: (Option<&str>, Option<&str>),
-) -> (String, String) {
-    let (workload, nemesis) = overrides;
-    let given =
-        Given { workload: workload.map(str::to_owned), nemesis: nemesis.map(str::to_owned), ..Given::default() };
-    let config = choose_config(registry, system, seed, &given, &Config::default());
-    (config.workload, config.nemesis)
-}
-
 /// The load that suits one scenario.
 pub struct ScenarioLoad {
     /// The length of the main phase.
@@ -57,17 +40,6 @@ pub struct ScenarioLoad {
     pub clients: usize,
     /// The total number of operations per second.
     pub rate: u32,
-}
-
-/// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
-pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
-    registry.deployment().default_load(registry, system, seed, nemeses).duration
-}
-
-/// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
-pub fn default_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> (usize, u32) {
-    let load = registry.deployment().default_load(registry, system, seed, nemeses);
-    (load.clients, load.rate)
 }
 
 /// Returns the default nemeses under which a campaign runs each workload of `system`: a swarm of the tolerated faults,
@@ -81,7 +53,7 @@ pub fn campaign_nemeses(system: &System) -> Vec<String> {
     [SWARM.name].iter().chain(non_swarm_nemeses).map(|names| (*names).to_owned()).collect()
 }
 
-/// Like [`campaign_nemeses`], with the conditions that `choose_config` adds for a Rust system.
+/// Like [`campaign_nemeses`], with the conditions that a seed adds for a Rust system.
 fn rust_campaign_nemeses(system: &System, hooks: &Hooks) -> Vec<String> {
     let scenarios: &[&str] = if system.leads {
         &["depose", "blackout,disk-speeds", "chain"]

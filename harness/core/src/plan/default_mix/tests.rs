@@ -7,18 +7,29 @@ use netsplit_nemesis::crash::CRASH;
 use netsplit_nemesis::partition::PARTITION;
 use netsplit_nemesis::power::BLACKOUT;
 use netsplit_runtime::system::{Claim, Level, Offer};
+use netsplit_systems::catalog::SYSTEMS;
 
 use super::nemeses::join_tolerated_nemeses;
 use super::*;
 use crate::plan::case::Case;
-use netsplit_systems::catalog::SYSTEMS;
+use crate::plan::{Config, Setting};
+
+/// Returns the workload and the nemeses that `seed` chooses.
+fn choose(system: &System, seed: u64, workload: Option<&str>) -> (String, String) {
+    let config =
+        Config { system: system.name.into(), workload: workload.unwrap_or_default().into(), ..Config::default() };
+    let config =
+        config.leaving_to_seed(workload.is_none().then_some(Setting::Workload)).leaving_to_seed([Setting::Nemesis]);
+    let chosen = config.for_seed(seed, &Registry::builtin());
+    (chosen.workload, chosen.nemesis)
+}
 
 #[test]
 fn default_faults_stay_within_each_systems_claims_apart_from_the_required_faults() {
     let registry = Registry::builtin();
     for system in SYSTEMS {
         for seed in 0..20 {
-            let (workload, nemesis) = choose_workload_and_nemeses(&registry, system, seed, (None, None));
+            let (workload, nemesis) = choose(system, seed, None);
             let config = Config { system: system.name.into(), workload, nemesis, rate: 1, ..Config::default() };
             let case = Case::generate(seed, &config, &registry);
             let case = case.unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", system.name));
@@ -36,16 +47,15 @@ fn a_design_gets_partitions_and_crashes_whatever_it_claims() {
     let registry = Registry::builtin();
     for name in ["redis-failover:wait=1", "redis-failover:reads=replica", "quorum:r=1:w=1:handoff=false", "tables"] {
         let system = registry.system(name).unwrap();
-        assert_eq!(choose_workload_and_nemeses(&registry, system, 0, (None, None)).1, "partition,crash", "{name}");
+        assert_eq!(choose(system, 0, None).1, "partition,crash", "{name}");
         assert!(default_campaign_nemeses(&registry, system).contains(&"partition,crash".to_owned()), "{name}");
     }
 }
 
 #[test]
 fn single_workload_system_sees_all_tolerated_faults_in_forty_seeds() {
-    let (registry, system) = (Registry::builtin(), &netsplit_systems::leader::LEADER);
-    let choices: Vec<_> =
-        (0..40).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (None, None)).1).collect();
+    let system = &netsplit_systems::leader::LEADER;
+    let choices: Vec<_> = (0..40).map(|seed| choose(system, seed, None).1).collect();
     let count_choices =
         |name: &str| choices.iter().filter(|names| names.split(',').any(|chosen| chosen == name)).count();
     assert!(["mid-message", "late", "fast-restart", "none"].iter().all(|name| count_choices(name) > 0), "{choices:?}");
@@ -59,7 +69,7 @@ fn any_eleven_consecutive_seeds_have_the_common_faults() {
         let system = registry.system(name).unwrap();
         let nemeses_by_seed: BTreeMap<u64, _> = (0..210)
             .chain(u64::MAX - 11..u64::MAX)
-            .map(|seed| (seed, choose_workload_and_nemeses(&registry, system, seed, (None, None)).1))
+            .map(|seed| (seed, choose(system, seed, None).1))
             .map(|(seed, names)| (seed, registry.parse_nemesis_list(&names).unwrap()))
             .collect();
 
@@ -79,7 +89,7 @@ fn every_workload_meets_every_main_fault() {
         let system = registry.system(name).unwrap();
         let mut faults_by_workload: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for seed in 0..3000 {
-            let (workload, names) = choose_workload_and_nemeses(&registry, system, seed, (None, None));
+            let (workload, names) = choose(system, seed, None);
             faults_by_workload.entry(workload).or_default().extend(names.split(',').next().map(str::to_owned));
         }
 
@@ -113,8 +123,7 @@ fn crash_tolerant_system_mostly_gets_crash_only_faults() {
         let mut families = nemeses.iter().flat_map(|nemesis| nemesis.families);
         *names != "swarm" && families.all(|family| crash_families.contains(family))
     };
-    let choices: Vec<_> =
-        (0..60).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (Some("append"), None)).1).collect();
+    let choices: Vec<_> = (0..60).map(|seed| choose(system, seed, Some("append")).1).collect();
     let crash_only_count = choices.iter().filter(|names| is_crash_only(names)).count();
     assert!((30..=40).contains(&crash_only_count), "{crash_only_count} of {choices:?}");
 }
@@ -131,8 +140,7 @@ fn unclaimed_faults_are_filtered_out() {
 #[test]
 fn first_seeds_cover_all_workloads_and_overrides_win() {
     let (registry, system) = (Registry::builtin(), &netsplit_systems::shortener::redis::REDIS);
-    let choices: Vec<_> =
-        (0..30).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (None, None))).collect();
+    let choices: Vec<_> = (0..30).map(|seed| choose(system, seed, None)).collect();
     assert_eq!(choices[0], ("register".to_owned(), "partition,crash".to_owned()));
     let workload_count = rotated_workloads(&registry, system).len();
     let first_round: BTreeSet<&str> = choices[..workload_count].iter().map(|(workload, _)| workload.as_str()).collect();
@@ -141,9 +149,11 @@ fn first_seeds_cover_all_workloads_and_overrides_win() {
     assert!(choices.windows(5).all(|window| window.iter().any(|(workload, _)| is_transactional(workload))));
 
     let txn_system = &netsplit_systems::shortener::atomic_commit::TWO_PHASE_COMMIT;
-    let choices: Vec<_> =
-        (0..16).map(|seed| choose_workload_and_nemeses(&registry, txn_system, seed, (None, None))).collect();
+    let choices: Vec<_> = (0..16).map(|seed| choose(txn_system, seed, None)).collect();
     assert_eq!(choices.iter().filter(|(workload, _)| is_transactional(workload)).count(), 8);
-    let overridden = choose_workload_and_nemeses(&registry, system, 7, (Some("set"), Some("skew")));
+    let given =
+        Config { system: system.name.into(), workload: "set".into(), nemesis: "skew".into(), ..Config::default() };
+    let config = given.leaving_to_seed([Setting::Rate]).for_seed(7, &registry);
+    let overridden = (config.workload, config.nemesis);
     assert_eq!(overridden, ("set".to_owned(), "skew".to_owned()));
 }

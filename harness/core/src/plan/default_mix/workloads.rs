@@ -6,9 +6,8 @@ use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
 use netsplit_workloads::quiet::covers_whole_api;
 use netsplit_workloads::{Workload, set_rmw};
 
-use super::Given;
 use crate::model::Model;
-use crate::plan::Config;
+use crate::plan::{Config, Setting};
 use crate::registry::Registry;
 
 /// The workload of one seed, and its place in the rotation.
@@ -21,19 +20,17 @@ pub(super) struct WorkloadTurn {
 }
 
 impl WorkloadTurn {
-    pub(super) fn new(
-        registry: &Registry,
-        system: &System,
-        seed: u64,
-        given: &Given,
-        model: Option<Model>,
-    ) -> WorkloadTurn {
-        let suitable_workload = || workload_for_model(registry, system, seed, model?).map(str::to_owned);
-        if let Some(name) = given.workload.clone().or_else(suitable_workload) {
-            return WorkloadTurn { name, visit_index: seed, cycle_length: 1 };
+    pub(super) fn new(registry: &Registry, system: &System, seed: u64, config: &Config) -> WorkloadTurn {
+        let only_workload = if config.is_left_to_seed(Setting::Workload) {
+            config.model.and_then(|model| workload_for_model(registry, system, seed, model))
+        } else {
+            Some(config.workload.as_str())
+        };
+        if let Some(name) = only_workload {
+            return WorkloadTurn { name: name.to_owned(), visit_index: seed, cycle_length: 1 };
         }
 
-        let rotation = workload_rotation(registry, system, given.nemesis.is_some());
+        let rotation = workload_rotation(registry, system, !config.is_left_to_seed(Setting::Nemesis));
         let cycle_length = rotation.len().max(1) as u64;
         let slot = usize::try_from(seed % cycle_length).expect("there are few workloads");
         // If the system supports no workload, the error is reported when the plan is generated.
