@@ -70,10 +70,9 @@ pub mod capsule {
 /// Reads a config file for real programs. Pass the result to
 /// [`Registry::with_cluster`](registry::Registry::with_cluster).
 pub mod cluster {
-    pub use netsplit_core::simulate::ProgramsNotAllowedError;
     pub use netsplit_programs::ProgramRegistry;
     pub use netsplit_programs::config::{ConfigFileError, read};
-    pub use netsplit_programs::config_types::ProgramCluster;
+    pub use netsplit_programs::config_types::{ProgramCluster, ProgramsNotAllowedError};
 }
 
 /// The items that your own link shortener needs besides the [`prelude`]. `netsplit new --design NAME` writes an example.
@@ -133,6 +132,7 @@ pub mod shrink {
 
 /// Executes a plan without checking the result, or injects faults into your own turmoil simulation.
 pub mod simulate {
-    pub use netsplit_core::simulate::{ProgramError, SimulationError, run};
+    pub use netsplit_core::simulate::{ErrorScope, SimulationError, run};
+    pub use netsplit_programs::simulate::ProgramError;
     pub use netsplit_testing::direct;
 }

@@ -70,7 +70,7 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     }
     let config_file = arguments.file.as_deref().or(arguments.config.as_deref());
     let registry = resolve_registry(config_file, None, registry)?;
-    super::programs::require_server_installed(&registry)?;
+    super::check_installation(&**registry.deployment())?.iter().for_each(|line| print_info(line));
     let registry = &super::programs::with_observed_timeouts(registry);
     let mut config = first_system_config(registry)?;
     if let Some(cluster) = registry.program_config() {

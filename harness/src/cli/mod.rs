@@ -67,11 +67,12 @@ use netsplit_campaign::execution::worker;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::{CampaignError, SweepError};
 use netsplit_checker::Evidence;
+use netsplit_core::deployment::Deployment;
 use netsplit_core::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
 use netsplit_core::notice;
 use netsplit_core::plan::BadConfig;
 use netsplit_core::registry::{Registry, UnknownNameError};
-use netsplit_core::simulate::SimulationError;
+use netsplit_core::simulate::{ErrorScope, SimulationError};
 use netsplit_programs::ProgramRegistry;
 use tokio::runtime::{Builder, Runtime};
 
@@ -292,6 +293,14 @@ pub fn main(registry: &Registry) -> ExitCode {
         let builder = std::thread::Builder::new().name("main".into()).stack_size(STACK_BYTES);
         let handle = builder.spawn_scoped(scope, || run_command(registry)).expect("the main thread should start");
         handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })
+}
+
+/// Fails unless this machine has what `deployment` needs. Returns a sentence about each program that it found.
+fn check_installation(deployment: &dyn Deployment) -> Result<Vec<String>> {
+    deployment.check_installation().map_err(|error| match error.scope {
+        ErrorScope::Flags => CliError::usage(error),
+        _ => CliError::internal(error),
     })
 }
 

@@ -2,7 +2,7 @@
 
 mod coverage;
 mod exhaustive;
-mod program_notes;
+mod notes;
 mod seed;
 mod seed_error;
 mod seed_output;
@@ -21,8 +21,8 @@ use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::{Overall, Signature};
 use netsplit_core::optional_step;
-use netsplit_core::plan::Setting;
 use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{RedisKind, Setting};
 use netsplit_core::registry::Registry;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
@@ -33,12 +33,12 @@ pub(super) use self::seed_output::{format_scenario, format_size};
 use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
 use super::config::{PlanArguments, PlanSource};
 use super::output::{print_info, print_verbatim, warn};
-use super::programs::require_programs;
 use super::progress_bar::progress_bar;
 use super::saved_results::{has_campaign, keep_failing_rows};
 use super::summary::Summary;
 use super::{
-    EXIT_HARNESS_FAILURE, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
+    CliError, EXIT_HARNESS_FAILURE, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code,
+    write_error,
 };
 
 const EXAMPLES: &str = "\
@@ -108,6 +108,10 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
 
     // A configuration error affects every seed, so report it before any run starts.
     let first_case = source.generate_case(seeds.start)?;
+    if first_case.redis == RedisKind::Server && first_case.system.redis.is_none() {
+        let name = first_case.system.name;
+        return Err(CliError::usage(format!("system `{name}` does not use Redis; remove `--redis server`")));
+    }
 
     let batch = Batch {
         source,
@@ -116,7 +120,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
         fail_fast: arguments.fail_fast.is_set,
         open: arguments.open,
         require_coverage: arguments.require,
-        redis_version: require_programs(&first_case)?,
+        installed_programs: super::check_installation(&*first_case.deployment)?,
         out_dir: &arguments.out,
         print_log: false,
         shrink_failures: !arguments.no_shrink,
@@ -138,8 +142,8 @@ pub(super) struct Batch<'a> {
     pub(super) open: OpenArgument,
     /// Whether the batch is inconclusive unless its faults affect every possible target.
     pub(super) require_coverage: bool,
-    /// The version of the real Redis server, if the runs use one.
-    pub(super) redis_version: Option<String>,
+    /// The lines of the header about the programs that the runs use.
+    pub(super) installed_programs: Vec<String>,
     /// The directory that contains the run directories.
     pub(super) out_dir: &'a Path,
     /// Whether to print the nodes' logs.
@@ -223,7 +227,10 @@ impl Batch<'_> {
 
     fn print_header(&self, first_case: &Case) {
         self.source.header(first_case, &self.seeds).iter().for_each(|line| print_info(line));
-        program_notes::print_header(first_case, self.redis_version.as_deref());
+        self.installed_programs.iter().for_each(|line| print_info(line));
+        if let Some(line) = first_case.deployment.describe_timeouts().filter(|_| super::output::is_verbose()) {
+            print_info(&line);
+        }
 
         let scale = first_case.node_timeout_scale();
         if scale > 1 {

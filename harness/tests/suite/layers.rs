@@ -315,10 +315,9 @@ fn the_reader_of_compose_files_knows_nothing_else_of_netsplit() {
 #[test]
 fn the_core_does_not_name_the_engine_or_compose() {
     let core_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("core/src");
-    // The error of a run wraps the engine's error, and a capsule has the revision of the simulator, which includes the engine.
+    // A capsule has the revision of the simulator, which includes the engine.
     // The page layout uses a trait of base64 with this name.
-    let exempt_files =
-        ["layout/mod.rs", "simulate/error.rs", "capsule/migration.rs", "capsule/mod.rs", "capsule/provenance.rs"];
+    let exempt_files = ["layout/mod.rs", "capsule/migration.rs", "capsule/mod.rs", "capsule/provenance.rs"];
 
     for path in list_files_recursively(&core_dir) {
         let source = fs::read_to_string(&path).expect("source is text").to_lowercase();

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::judge::Overall;
 use netsplit_core::pipeline::Trial;
-use netsplit_core::simulate::{ProgramError, SimulationError};
+use netsplit_core::simulate::{ErrorScope, SimulationError};
 use netsplit_programs::config_types::drills::RACES;
+use netsplit_programs::simulate::ProgramError;
 
 use super::{Stage, StageResult, StageStatus};
 use crate::jobs::{Jobs, JobsError};
@@ -56,11 +57,11 @@ impl Stage {
             Ok(_) => StageStatus::Passed,
             Err(JobsError::Failed(failure)) if !(jobs.stop)() => match failure {
                 Failure::Verdict(trial) => return Ok((self.save_failure(&trial, dir)?, Some(*trial))),
-                Failure::Unfinished(SimulationError::Programs(error @ ProgramError::Engine(_))) => {
+                Failure::Unfinished(error) if matches!(error.cause.downcast_ref(), Some(ProgramError::Engine(_))) => {
                     StageStatus::NotRun(error.to_string())
                 }
                 Failure::Unfinished(error) => {
-                    let is_start_failure = matches!(error, SimulationError::Programs(ProgramError::NotReady { .. }));
+                    let is_start_failure = error.scope == ErrorScope::Startup;
                     let result = StageResult::without_run(self, StageStatus::Failed(error.to_string()));
                     return Ok((StageResult { is_start_failure, ..result }, None));
                 }

@@ -22,6 +22,16 @@ pub trait Narrator {
         system
     }
 
+    /// Returns the lines that describe the load of a run, if the default mix does not choose it.
+    fn describe_load(&self, _case: &Case) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Returns a line with the timeouts on which the lengths of the faults depend.
+    fn describe_timeouts(&self) -> Option<String> {
+        None
+    }
+
     /// Returns the title of a report about `evidence`, if the deployment has found that violation itself.
     fn title(&self, _context: &ReportContext<'_>, _evidence: &Evidence) -> Option<String> {
         None

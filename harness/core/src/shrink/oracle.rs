@@ -17,7 +17,7 @@ use crate::judge::{Overall, Run, durability};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use crate::simulate::{ProgramError, SimulationError};
+use crate::simulate::{ErrorScope, SimulationError};
 
 /// The number of runs that a time budget reserves for the final determinism check.
 const DETERMINISM_CHECK_RUNS: u32 = 2;
@@ -272,7 +272,7 @@ impl<'a> Oracle<'a> {
     fn run_attempt(&self, case: Case, digest: [u8; 32], purpose: BatchPurpose) -> Result<Attempt, SimulationError> {
         let start_time = now();
         let trial = match Trial::run(case) {
-            Err(SimulationError::Programs(ProgramError::NotReady { .. })) => None,
+            Err(SimulationError { scope: ErrorScope::Startup, .. }) => None,
             result => Some(result?),
         };
         let must_be_conclusive = purpose == BatchPurpose::Search && self.must_be_conclusive;

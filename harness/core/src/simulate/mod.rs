@@ -45,7 +45,7 @@ use turmoil::Sim;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
 pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log};
-pub use error::{ProgramError, ProgramsNotAllowedError, SimulationError, UnfinishedRun};
+pub use error::{ErrorScope, SimulationError, UnfinishedRun};
 use hosts::Hosts;
 use main_loop::Driver;
 pub use state::RunState;
@@ -53,6 +53,11 @@ use watchdog::Watch;
 
 /// The part of a deployment that executes a case.
 pub trait Simulator {
+    /// Fails unless this machine has what the runs need. Returns a sentence about each program that it found.
+    fn check_installation(&self) -> Result<Vec<String>, SimulationError> {
+        Ok(Vec::new())
+    }
+
     /// Executes `case` on a new thread, so that no thread-local state leaks between runs. The run ends early if another
     /// thread sets `cancel_flag`. It may record more than `mode` asks for.
     fn simulate(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {

@@ -78,7 +78,6 @@ pub(crate) use netsplit_core::deployment::MAX_NODES;
 pub(crate) use netsplit_core::recording::action_record::{
     ActionRecord, CLIENT_SETUP, MAX_EXCERPT_CHARS, PlannedAction, SETUP,
 };
-pub(crate) use netsplit_core::simulate::ProgramsNotAllowedError;
 
 /// The config of a cluster of real programs. If a plan has this config, the programs run instead of the system's Rust
 /// nodes.
@@ -257,6 +256,11 @@ fn deserialize_promise<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Res
     }
     Level::deserialize(serde::de::IntoDeserializer::into_deserializer(word))
 }
+
+/// The error returned when a capsule would run programs that the user has not allowed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the capsule would run programs on this machine: {0}; if you trust the capsule, add --run-programs")]
+pub struct ProgramsNotAllowedError(pub String);
 
 /// A timeout after which a server reacts to a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

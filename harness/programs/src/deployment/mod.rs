@@ -7,6 +7,7 @@ mod layout;
 mod real_redis;
 mod storage;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
@@ -19,11 +20,12 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, Plan};
 use netsplit_core::recording::Recording;
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::{Mode, Simulator, UnfinishedRun};
+use netsplit_core::simulate::{ErrorScope, Mode, SimulationError, Simulator, UnfinishedRun};
 use netsplit_core::untrusted::sanitize;
 use netsplit_processes::Engine;
 
 use self::real_redis::RealRedis;
+use crate::application::images;
 use crate::config::migration;
 use crate::config_types::{ProgramCluster, ProgramPlan};
 use crate::diagnosis::sources::{ProgramSources, history_checks};
@@ -85,6 +87,19 @@ impl Loader for ProgramLoader {
 impl Deployment for ProgramCluster {}
 
 impl Simulator for ProgramCluster {
+    fn check_installation(&self) -> Result<Vec<String>, SimulationError> {
+        let mut lines = Vec::new();
+        let services = self.application.services.values();
+        for image in services.filter_map(|service| service.image.as_deref()).collect::<BTreeSet<_>>() {
+            let server =
+                images::describe_installed(image).map_err(|error| SimulationError::new(ErrorScope::AllRuns, error))?;
+            lines.extend(server.map(|server| format!("{image} runs as {server}")));
+        }
+
+        let hint = self.built_in_server().and_then(BuiltInServer::install_hint);
+        hint.map_or(Ok(lines), |hint| Err(SimulationError::new(ErrorScope::AllRuns, hint)))
+    }
+
     fn simulate(&self, case: &Case, _: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
         simulate::run::run(case, cancel_flag)
     }

@@ -16,7 +16,7 @@ use netsplit_core::recording::Recording;
 use netsplit_core::regressions::Project;
 use netsplit_core::report::Narrator;
 use netsplit_core::shrink::Shrinker;
-use netsplit_core::simulate::{Mode, Simulator, UnfinishedRun};
+use netsplit_core::simulate::{ErrorScope, Mode, SimulationError, Simulator, UnfinishedRun};
 
 use crate::diagnosis::sources::{ProgramSources, history_checks};
 use crate::{project, redis_server, simulate};
@@ -32,6 +32,13 @@ impl Narrator for RealRedis {}
 impl Project for RealRedis {}
 
 impl Simulator for RealRedis {
+    fn check_installation(&self) -> Result<Vec<String>, SimulationError> {
+        simulate::processes::require_engine().map_err(|error| SimulationError::new(ErrorScope::AllRuns, error))?;
+        let version =
+            redis_server::installed_version().map_err(|error| SimulationError::new(ErrorScope::Flags, error))?;
+        Ok(vec![format!("The data is in a real Redis server (redis-server {version}).")])
+    }
+
     fn simulate(&self, case: &Case, _: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
         simulate::run::run(case, cancel_flag)
     }

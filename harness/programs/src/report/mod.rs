@@ -10,6 +10,7 @@
 
 mod cause;
 mod checks;
+mod load;
 mod log_format;
 mod log_relevance;
 mod rules;
@@ -46,6 +47,14 @@ impl ProgramCluster {
 }
 
 impl Narrator for ProgramCluster {
+    fn describe_load(&self, case: &Case) -> Vec<String> {
+        load::describe_load(case)
+    }
+
+    fn describe_timeouts(&self) -> Option<String> {
+        load::describe_timeouts(self)
+    }
+
     /// The default name of an application is that of one service, which may not be at fault.
     fn subject(&self, system: &'static str) -> &'static str {
         if self.name.is_none() && self.has_several_services() { "the application" } else { system }

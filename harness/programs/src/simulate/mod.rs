@@ -14,6 +14,7 @@
 mod cache;
 mod clients;
 pub mod debug;
+mod error;
 mod hosts;
 mod leader;
 mod oversized_results;
@@ -24,4 +25,5 @@ pub(crate) mod run;
 mod tasks;
 mod test_commands;
 
+pub use error::ProgramError;
 pub use run::run_with_debugging;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::{EarlyEnd, EarlyTermination, Recording, log_capture};
 use netsplit_core::simulate::main_loop::Driver;
-use netsplit_core::simulate::{ProgramError, RunState, UnfinishedRun, on_run_thread};
+use netsplit_core::simulate::{RunState, UnfinishedRun, on_run_thread};
 use turmoil::Sim;
 
 use super::clients::start as start_clients;
@@ -27,6 +27,7 @@ use crate::diagnosis::records::checks::{take as take_checks, take_guesses};
 use crate::diagnosis::records::crashes::ProgramCrash;
 use crate::diagnosis::records::node_errors;
 use crate::secrets::Secrets;
+use crate::simulate::ProgramError;
 
 /// The reason for a run.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -144,7 +144,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8>
     let has_default_canary = options.canary_runs.is_none();
     let has_default_faults = options.nemeses.is_empty();
     let (mut spec, skipped_scenarios) = Spec::with_model(options, model, resolve_shard(arguments.shard)?, registry)?;
-    programs::require_server_installed(registry)?;
+    super::check_installation(&**registry.deployment())?.iter().for_each(|line| print_info(line));
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.program_config().inspect(|cluster| cluster.allow_persistently());
     warn_about_ignored_flags(&spec, registry);

@@ -18,7 +18,7 @@ use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments, with_default};
 use super::config::resolve_registry;
-use super::programs::{is_engine_unavailable, require_server_installed};
+use super::programs::is_engine_unavailable;
 use super::{
     CliError, Result, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file,
 };
@@ -156,7 +156,7 @@ fn run_stage(
     }
 
     let registry = resolve_registry(Some(config), None, registry)?;
-    require_server_installed(&registry)?;
+    super::check_installation(&**registry.deployment())?.iter().for_each(|line| print_info(line));
     // The runs happen in worker processes.
     registry.program_config().inspect(|cluster| cluster.allow_persistently());
 

@@ -216,7 +216,7 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
         fail_fast: test_args.fail_fast.is_set,
         open: test_args.open,
         require_coverage: false,
-        redis_version: None,
+        installed_programs: Vec::new(),
         out_dir: &test_args.out,
         print_log: test_args.log_stderr || test_args.log_net_send || test_args.log_net_recv,
         shrink_failures: !test_args.no_shrink,

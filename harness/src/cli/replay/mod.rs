@@ -28,7 +28,7 @@ use serde_json::json;
 
 pub(super) use self::other_revision::describe_revision;
 use super::output::{self, print_info, print_verbatim, warn};
-use super::programs::{require_engine, require_installed};
+use super::programs::require_engine;
 use super::run::format_scenario;
 use super::{CliError, Result, ignored_flags, portability, run_path};
 
@@ -214,7 +214,7 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
         }
         project::require_external_values(&Capsule { plan: case.plan.clone(), ..capsule.clone() })
             .map_err(|error| CliError::in_file(path, error))?;
-        require_installed(cluster)?;
+        crate::cli::check_installation(cluster)?;
     }
     if let Some(difference) = project::describe_file_changes(capsule, case.program_config()) {
         warn(&format!("warning: {difference}; the replay may differ from the recorded run"));

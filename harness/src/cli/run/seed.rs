@@ -15,7 +15,7 @@ use netsplit_core::report::Report;
 use netsplit_core::{capsule, optional_step, pause};
 
 use super::Batch;
-use super::program_notes::ProgramNotes;
+use super::notes::RunNotes;
 use super::seed_error::{SeedError, handle_unfinished};
 use super::seed_output::format_node_logs;
 use crate::cli::saved_results::keep_failing_run;
@@ -38,7 +38,7 @@ pub(in crate::cli) struct FinishedRun {
     /// The share of the main phase's operations that succeeded.
     pub(super) success_percent: usize,
     pub(in crate::cli) longest_pause: Duration,
-    pub(in crate::cli) notes: ProgramNotes,
+    pub(in crate::cli) notes: RunNotes,
     /// The log lines that are yet to be printed.
     pub(super) log_lines: Vec<String>,
     /// The complete run, retained only if it is among the first runs with one of its findings. It is used for shrinking
@@ -92,7 +92,7 @@ impl Batch<'_> {
             anomaly_name: has_failed.then(name_anomaly).flatten(),
             success_percent,
             longest_pause,
-            notes: ProgramNotes::collect(&trial),
+            notes: RunNotes::collect(&trial),
             log_lines: if self.print_log { format_node_logs(&trial) } else { Vec::new() },
             failure: has_failed.then_some(trial),
         })

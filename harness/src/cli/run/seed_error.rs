@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use netsplit_core::capsule;
-use netsplit_core::simulate::{ProgramError, SimulationError, UnfinishedRun};
+use netsplit_core::simulate::{ErrorScope, UnfinishedRun};
 use netsplit_core::untrusted::escape_for_terminal;
 
 use crate::cli::saved_results::keep_failing_run;
@@ -28,10 +28,10 @@ impl SeedError {
 
 /// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
 pub(super) fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -> SeedError {
-    let make_error = match &reason {
-        SimulationError::Programs(ProgramError::NotReady { .. }) => SeedError::Startup,
-        SimulationError::Programs(error) if error.affects_all_runs() => SeedError::Fatal,
-        SimulationError::Programs(_) => SeedError::Run,
+    let make_error = match reason.scope {
+        ErrorScope::OneRun => SeedError::Run,
+        ErrorScope::Startup => SeedError::Startup,
+        ErrorScope::AllRuns | ErrorScope::Flags => SeedError::Fatal,
     };
     let mut message = reason.to_string();
     if !log.is_empty() {

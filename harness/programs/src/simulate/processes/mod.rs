@@ -59,7 +59,7 @@ mod test_setup;
 mod traces;
 
 pub use crate::config_types::node_program::{NodeProgram, address};
-pub use netsplit_core::simulate::ProgramError;
+pub use crate::simulate::ProgramError;
 
 pub(super) use connection::incoming_source_port;
 pub(crate) use engine::Programs;
