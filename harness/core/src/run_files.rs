@@ -38,13 +38,18 @@ impl Trial {
 
     /// Builds the output files for the directory `dir`.
     pub fn files(&self, dir: &Path, contents: Contents<'_>) -> io::Result<OutputFiles> {
+        // A report needs the most memory, so it is rendered before the other files exist.
+        let reports = match contents {
+            Contents::Data | Contents::Evidence => Vec::new(),
+            Contents::Reports => self.report_files(dir, None),
+            Contents::ReportsWith(frequency) => self.report_files(dir, Some(frequency)),
+        };
+
         let mut files = self.evidence_files()?;
-        match contents {
-            Contents::Data => files.retain(|(name, _)| DATA_FILES.contains(name)),
-            Contents::Evidence => {}
-            Contents::Reports => files.extend(self.report_files(dir, None)),
-            Contents::ReportsWith(frequency) => files.extend(self.report_files(dir, Some(frequency))),
+        if contents == Contents::Data {
+            files.retain(|(name, _)| DATA_FILES.contains(name));
         }
+        files.extend(reports);
         Ok(files)
     }
 

@@ -1,6 +1,7 @@
 //! The data that a report is generated from, including the run's operations by index.
 
 use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -116,9 +117,9 @@ impl<'a> ReportContext<'a> {
         self.account.get_or_init(|| Account::new(self)).as_ref()
     }
 
-    /// Returns all messages of the run with their parents.
+    /// Returns the messages of the run with their parents.
     pub(crate) fn lineage(&self) -> &Lineage<'a> {
-        self.lineage.get_or_init(|| Lineage::new(self, |_, _| true))
+        self.lineage.get_or_init(|| Lineage::new(self, BTreeSet::new()))
     }
 
     /// Returns how a write was missed, if `evidence` is the counterexample and has an account of that.

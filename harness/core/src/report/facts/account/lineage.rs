@@ -1,10 +1,12 @@
 //! Joins the messages of a run with their recorded parents.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 
+use netsplit_checker::Operation;
 use netsplit_runtime::causes::{MessageId, Parents};
 
+use super::operations::reads_whole_set;
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::message_trace::{self, DeliveryOutcome, TracedMessage};
 
@@ -124,10 +126,39 @@ impl<'r> Deref for Lineage<'r> {
     }
 }
 
+/// Selects among the messages for the reads of a whole set, which can be most of a run's messages.
+struct SetReadFilter {
+    /// The indexes of these operations.
+    operations: BTreeSet<u64>,
+    requests: BTreeSet<MessageId>,
+}
+
+impl SetReadFilter {
+    fn new(context: &ReportContext<'_>, mut requests: BTreeSet<MessageId>) -> SetReadFilter {
+        let set_reads = context.operations.iter().filter(|operation| reads_whole_set(operation));
+        let operations: BTreeSet<u64> = set_reads.map(Operation::index).collect();
+
+        let messages = &context.annotations().causes.messages;
+        for index in &operations {
+            let last_response = messages.iter().rfind(|message| message.parents.operation == Some(*index));
+            requests.extend(last_response.and_then(|response| response.parents.request));
+        }
+        SetReadFilter { operations, requests }
+    }
+
+    fn keeps(&self, id: MessageId, parents: Parents) -> bool {
+        let related_ids = [Some(id), parents.request, parents.message];
+        parents.operation.is_none_or(|index| !self.operations.contains(&index))
+            || related_ids.iter().flatten().any(|id| self.requests.contains(id))
+    }
+}
+
 impl<'r> Lineage<'r> {
-    /// Joins the messages with their parents, and omits those that have parents but are not `is_needed`.
-    pub(crate) fn new(context: &ReportContext<'r>, is_needed: impl Fn(MessageId, Parents) -> bool) -> Lineage<'r> {
+    /// Joins the messages with their parents. Of the messages for the read of a whole set, it keeps only `requests`, the
+    /// last request, and the messages that they caused.
+    pub(crate) fn new(context: &ReportContext<'r>, requests: BTreeSet<MessageId>) -> Lineage<'r> {
         let causes = &context.annotations().causes;
+        let filter = SetReadFilter::new(context, requests);
         let mut lineage = Lineage { has_only_gossip: causes.has_only_gossip, ..Lineage::default() };
         let mut frames = causes.messages_with_ids().peekable();
 
@@ -136,7 +167,7 @@ impl<'r> Lineage<'r> {
             let mut frame_count = 0;
             while let Some((id, sent)) = frames.next_if(|(_, sent)| sent.log_index == write.log_index) {
                 frame_count += 1;
-                if !is_needed(id, sent.parents) {
+                if !filter.keeps(id, sent.parents) {
                     continue;
                 }
 

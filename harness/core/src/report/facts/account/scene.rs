@@ -13,9 +13,7 @@ use netsplit_runtime::node::monitor::{Invariant, Violation};
 use netsplit_runtime::system::Offer;
 
 use super::lineage::Lineage;
-use super::operations::{
-    MAX_STEPS, MissedWrite, includes, is_read, last_event_time, order_witnesses, precedes, reads_whole_set,
-};
+use super::operations::{MAX_STEPS, MissedWrite, includes, is_read, last_event_time, order_witnesses, precedes};
 use super::{Entry, Fact, HostState};
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::counterexample::{counterexample_operations, find_violation};
@@ -78,28 +76,9 @@ impl<'s, 'r> Scene<'s, 'r> {
         scene.add_operations(missed_indexes.into_iter().flatten().chain(disputed_step.map(|step| step.operation)));
         scene.keys = scene.find_keys();
         scene.add_operations(scene.witnesses.clone());
-        scene.messages = scene.trace_messages();
+        scene.messages = Lineage::new(context, scene.requests_for_keys());
         scene.load_replicas();
         Some(scene)
-    }
-
-    /// Returns the messages of the run. The reads of a whole set can send most of them, so only their requests for the
-    /// scene's keys are included.
-    fn trace_messages(&self) -> Lineage<'r> {
-        let set_reads: BTreeSet<u64> = self
-            .context
-            .operations
-            .iter()
-            .filter(|operation| reads_whole_set(operation))
-            .map(Operation::index)
-            .collect();
-        let requests = self.requests_for_keys();
-
-        Lineage::new(self.context, |id, parents| {
-            let is_for_key =
-                [Some(id), parents.request, parents.message].iter().flatten().any(|id| requests.contains(id));
-            is_for_key || parents.operation.is_none_or(|index| !set_reads.contains(&index))
-        })
     }
 
     /// Returns the chain of requests that led to each read of the scene's keys.
