@@ -17,6 +17,7 @@ use std::path::Path;
 use crate::capsule::OutputFiles;
 use crate::judge::{Results, Run};
 use crate::plan::case::Case;
+use crate::report::facts::focus;
 pub use crate::run_files::Contents;
 use crate::simulate::{self, UnfinishedRun};
 pub use crate::trial::Trial;
@@ -48,19 +49,18 @@ pub fn run(case: Case) -> Result<Trial, UnfinishedRun> {
 
 /// Passes the files of a trial from [`run`] to `write`, which stores them in `dir`.
 ///
-/// A failure is saved first, and then replayed to record what each node held and sent. Its verdict therefore survives if
-/// the replay or the report runs out of memory.
+/// The report of a failure needs a replay, which records what each node held and sent. Save the [`Contents::Evidence`] first,
+/// so that it survives if the replay or the report runs out of memory.
 pub fn save(
     trial: &mut Trial,
     dir: &Path,
     contents: Contents,
-    mut write: impl FnMut(&OutputFiles) -> io::Result<()>,
+    write: impl FnOnce(&OutputFiles) -> io::Result<()>,
 ) -> io::Result<()> {
     trial.case.deployment.approve_replays();
-
-    if !trial.signatures().is_empty() {
-        write(&trial.files(dir, Contents::Evidence)?)?;
-        trial.add_details();
+    let has_reports = matches!(contents, Contents::Reports | Contents::ReportsWith(_));
+    if has_reports && !trial.signatures().is_empty() {
+        trial.add_details(focus::of_report(trial));
     }
     write(&trial.files(dir, contents)?)
 }

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::sync::OnceLock;
 
+use netsplit_runtime::causes::Focus;
+
 use crate::judge::assessment::Assessment;
 use crate::judge::attribution::Attribution;
 use crate::judge::signature::Signature;
@@ -67,12 +69,12 @@ impl Trial {
         Trial { case, recording, results, conclusions: Conclusions::default() }
     }
 
-    /// Replays an outline to record everything. The outline stays if the system does not repeat its run.
-    pub(crate) fn add_details(&mut self) {
+    /// Replays an outline to record the details in `focus`. The outline stays if the system does not repeat its run.
+    pub(crate) fn add_details(&mut self, focus: Focus) {
         if !self.recording.contents.is_outline() {
             return;
         }
-        if let Ok(replay) = simulate::run(&self.case)
+        if let Ok(replay) = simulate::run_focused(&self.case, focus)
             && digest::compute(&replay) == self.results.digest
         {
             self.recording = replay;

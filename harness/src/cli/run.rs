@@ -160,7 +160,7 @@ impl Batch<'_> {
         interrupt::install_handlers("stopping after the current runs finish");
         self.print_header(&first_case);
 
-        let SeedResults { finished_runs, error_count, table } = self.run_seeds();
+        let SeedResults { mut finished_runs, error_count, table } = self.run_seeds();
         // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
         let skipped_seeds = self.seeds.start + (finished_runs.len() + error_count) as u64..self.seeds.end;
 
@@ -172,10 +172,17 @@ impl Batch<'_> {
             shrunk_runs: &[],
         };
         summary.print_verdict();
+        finished_runs.iter_mut().try_for_each(|run| self.save_after_verdict(run))?;
         let table_path = self.write_table(table)?;
 
         let shrunk_runs = auto_shrink::shrink_each_finding(&finished_runs, self)?;
-        let summary = Summary { shrunk_runs: &shrunk_runs, ..summary };
+        let summary = Summary {
+            finished_runs: &finished_runs,
+            error_count,
+            skipped_seeds: &skipped_seeds,
+            requested_runs: self.seed_count(),
+            shrunk_runs: &shrunk_runs,
+        };
         summary.emit_json();
         self.explain(&summary)?;
         if let Some(path) = table_path {

@@ -212,6 +212,8 @@ fn a_size_above_the_limits_is_a_usage_error_before_any_work() {
     let dir = tempfile::tempdir().unwrap();
     for (arguments, limit) in [
         ("compare redis --duration 25h", "86400000"),
+        ("compare crdt --duration 23h", "number of faults"),
+        ("run raft --nodes 128 --duration 20h --rate 1", "hosts × ticks"),
         ("matrix raft --nodes 129", "1 to 128"),
         ("bench --nodes 3,129 --runs 100000", "1 to 128"),
     ] {

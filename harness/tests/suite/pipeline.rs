@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use netsplit::judge::Overall;
-use netsplit::plan::{BadConfig, Config};
+use netsplit::plan::{BadConfig, Config, Model};
 use netsplit::registry::Registry;
 use netsplit_checker::{Checker, Evidence, History, Verdict};
 use netsplit_core::judge::check_run;
-use netsplit_core::pipeline::{self, Contents};
+use netsplit_core::pipeline::{self, Contents, Trial};
 use netsplit_core::plan::case::Case;
 use netsplit_workloads::{Workload, retarget};
 
@@ -45,14 +45,16 @@ fn plan() -> Result<Case, BadConfig> {
 fn a_run_with_its_reports_calls_a_checker_once() {
     let mut trial = pipeline::run(plan().unwrap()).unwrap();
     let mut has_report = Vec::new();
-    let saved = pipeline::save(&mut trial, Path::new("run"), Contents::Reports, |files| {
-        let has_file = |wanted| files.iter().any(|(name, _)| *name == wanted);
-        assert!(has_file("results.json") && has_file("capsule.json"));
-        has_report.push(has_file("report.html"));
-        Ok(())
-    });
-    saved.unwrap();
-    assert_eq!(has_report, [false, true], "the failure is saved before its report exists");
+    for contents in [Contents::Evidence, Contents::Reports] {
+        let saved = pipeline::save(&mut trial, Path::new("run"), contents, |files| {
+            let has_file = |wanted| files.iter().any(|(name, _)| *name == wanted);
+            assert!(has_file("results.json") && has_file("capsule.json"));
+            has_report.push(has_file("report.html"));
+            Ok(())
+        });
+        saved.unwrap();
+    }
+    assert_eq!(has_report, [false, true]);
     assert_eq!((trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
 
     trial.clone().files(Path::new("run"), Contents::Reports).unwrap();
@@ -61,4 +63,36 @@ fn a_run_with_its_reports_calls_a_checker_once() {
     // The count does notice a second check.
     check_run(&trial.case, &trial.recording);
     assert_eq!(CHECK_COUNT.load(Ordering::Relaxed), 2);
+}
+
+#[test]
+fn a_focused_replay_gives_the_report_of_a_full_recording() {
+    for (system, workload, nemesis) in
+        [("redis-everysec", "set", "power-loss"), ("quorum-weak", "retarget", "partition")]
+    {
+        let config = Config {
+            system: system.into(),
+            model: Some(Model::LINEARIZABLE),
+            workload: workload.into(),
+            nemesis: nemesis.into(),
+            nodes: 3,
+            rate: 15,
+            ..Config::default()
+        };
+        let case = Case::generate(0, &config, &Registry::builtin()).unwrap();
+        let full = Trial::run(case.clone()).unwrap();
+        let expected = full.files(Path::new("run"), Contents::Reports).unwrap();
+
+        let mut focused = pipeline::run(case).unwrap();
+        let saved = pipeline::save(&mut focused, Path::new("run"), Contents::Reports, |files| {
+            for (file, expected) in files.iter().zip(&expected) {
+                assert!(file == expected, "{system}: {}", file.0);
+            }
+            Ok(())
+        });
+        saved.unwrap();
+
+        let [kept, all] = [&focused, &full].map(|trial| trial.recording.annotations.causes.messages.len());
+        assert!(0 < kept && kept < all, "{system}: {kept} of {all}");
+    }
 }

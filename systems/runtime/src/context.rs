@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::annotations::failures::RecordedErrors;
+use crate::causes::Focus;
 use crate::net::tap::SocketTap;
 use crate::node::process::Process;
 
@@ -26,6 +27,8 @@ pub struct RunContext {
     pub(crate) tap: Cell<Option<SocketTap>>,
     /// The buffer that all datagram sockets share.
     pub(crate) receive_buffer: RefCell<Vec<u8>>,
+    /// The limit on the recorded details, if there is one.
+    pub(crate) focus: RefCell<Option<Focus>>,
     /// What is known about the errors of requests.
     pub errors: RefCell<RecordedErrors>,
     /// The time between two steps, when turmoil's clock is unavailable because no host is running.

@@ -110,18 +110,18 @@ impl Guarantee {
     }
 
     fn at_level(case: &Case, level: Level, checker: &str) -> Option<Guarantee> {
-        let is_maelstrom = case.node_kind().message_protocol().is_some();
+        let has_own_isolation = case.deployment.chooses_isolation_level();
         Some(match (checker, level) {
             ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
             ("sequential", _) => Guarantee::from_level(Level::Sequential),
             ("timeline", _) => Guarantee::from_level(Level::Timeline),
             ("causal", _) => Guarantee::from_level(Level::Causal),
             ("eventual", _) => Guarantee::from_level(Level::Eventual),
-            ("list-append", Level::Linearizable) if !is_maelstrom => Guarantee::new(
+            ("list-append", Level::Linearizable) if !has_own_isolation => Guarantee::new(
                 STRICT_SERIALIZABILITY,
                 "Transactions behave as if they ran one at a time, in an order that respects real time",
             ),
-            ("list-append", Level::Serializable) if !is_maelstrom => Guarantee::from_level(Level::Serializable),
+            ("list-append", Level::Serializable) if !has_own_isolation => Guarantee::from_level(Level::Serializable),
             ("list-append" | "rw-register", _) => {
                 Guarantee::new(ISOLATION, "Transactions show no anomaly that the configured isolation level forbids")
             }

@@ -162,6 +162,11 @@ pub trait Judge {
         false
     }
 
+    /// Returns whether the deployment, and not the checked model, sets the isolation level of transactions.
+    fn chooses_isolation_level(&self) -> bool {
+        false
+    }
+
     /// Returns the guarantees that the documentation of the system denies.
     fn disclaimed_guarantees(&self) -> &'static [&'static str] {
         &[]

@@ -162,14 +162,11 @@ impl Config {
     /// A flag is omitted if a command without it has the same value, or if the seed chooses the value.
     pub fn non_default_flags(&self, registry: &Registry) -> String {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
-        let load_varies = registry.node_kind().server().is_some();
-        let is_needed = |setting| match setting {
-            _ if self.is_left_to_seed(setting) => false,
-            Setting::Clients | Setting::Rate if load_varies => true,
-            Setting::Duration if registry.deployment().varies_duration() => true,
-            _ => self.value(setting) != defaults.value(setting),
-        };
-        self.flags(is_needed)
+        self.flags(|setting| {
+            let differs =
+                self.value(setting) != defaults.value(setting) || registry.deployment().varies_default(setting);
+            differs && !self.is_left_to_seed(setting)
+        })
     }
 
     /// Like [`Config::non_default_flags`], but always includes the size and the load.

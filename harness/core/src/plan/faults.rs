@@ -21,7 +21,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::case::Case;
 use super::default_mix::ScenarioLoad;
-use super::{BadConfig, Config, Latency, to_millis};
+use super::{BadConfig, Config, Latency, Setting, to_millis};
 use crate::deployment::Timing;
 use crate::registry::Registry;
 
@@ -46,8 +46,8 @@ pub trait Planner {
         nemesis == APPLICATION.name
     }
 
-    /// Returns whether the default duration depends on the deployment.
-    fn varies_duration(&self) -> bool {
+    /// Returns whether the deployment has its own default for `setting`, so that a command must always state the value.
+    fn varies_default(&self, _setting: Setting) -> bool {
         false
     }
 
@@ -90,6 +90,7 @@ pub struct GeneratedFaults {
 }
 
 /// Everything that the faults of a plan are generated from.
+#[derive(Clone)]
 pub struct FaultRequest<'a> {
     /// The seed of the run.
     pub seed: u64,

@@ -21,7 +21,7 @@ use super::case::build_cluster;
 use super::default_mix::{describe_untestable_model, is_example};
 use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
-use super::{BadConfig, Config, Latency, Plan, to_millis};
+use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
 use crate::deployment::{OuterPhases, Timing};
 use crate::hooks::Threshold;
 use crate::registry::Registry;
@@ -65,10 +65,17 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         length: config.time_limit,
         rate: config.rate,
     };
+    let mut latencies = config.latency.generate(seed, &cluster);
+
+    // The operations of a long run take the most time to plan, so the other limits are checked first.
+    let tick_ms = generator.timing(&latencies, &OuterPhases::default()).tick_ms;
+    limits::check_host_ticks(to_millis(config.time_limit) / tick_ms, nodes.len())?;
+    let request = FaultRequest { seed, config, system: variant.system, cluster, registry, nemeses: requested.clone() };
+    let faults = registry.deployment().generate_faults(request.clone())?;
+    limits::check_fault_count(&faults.schedule)?;
+
     let scripts = generator.scripts(&shape);
     let phases = generator.outer_phases(&shape, &scripts);
-
-    let mut latencies = config.latency.generate(seed, &cluster);
     let thresholds = generator.small_thresholds();
     let mut timing = generator.timing(&latencies, &phases);
     timing.settle_time += generator.catch_up_time(&thresholds, &scripts);
@@ -76,9 +83,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         timing.settle_time = timing.settle_time.max(time);
     }
 
-    let request = FaultRequest { seed, config, system: variant.system, cluster, registry, nemeses: requested.clone() };
     registry.deployment().fix_latencies(&request, &timing, &mut latencies);
-    let faults = registry.deployment().generate_faults(request)?;
 
     let mut plan = Plan {
         format: super::FORMAT,

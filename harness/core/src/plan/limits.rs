@@ -89,7 +89,7 @@ pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the number of latencies", latency_count, 0, MAX_LATENCIES)?;
     check_times(plan)?;
     check_operations(plan)?;
-    check_range("the number of faults", len_u64(&plan.schedule), 0, MAX_FAULTS)?;
+    check_fault_count(&plan.schedule)?;
     check_range(
         "the length of the nemesis's name in bytes",
         plan.nemeses_and_thresholds().len() as u64,
@@ -102,6 +102,10 @@ pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
     plan.schedule.iter().try_for_each(|step| check_fault(step, len_u64(&plan.nodes) + 2))
 }
 
+pub(super) fn check_fault_count(schedule: &[Step]) -> Result<(), BadConfig> {
+    check_range("the number of faults", len_u64(schedule), 0, MAX_FAULTS)
+}
+
 fn check_times(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the tick in milliseconds", plan.tick_ms, 1, 1000)?;
     check_range("the length of the run in milliseconds", plan.length_ms, 1, MAX_LENGTH_MS)?;
@@ -112,9 +116,14 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
     // The rules wait concurrently, so only the longest wait adds to the cost.
     let waits = plan.deployment.waits(plan);
     let tick_count = plan.latest_end_of_clients_ms(&waits).saturating_add(to_millis(waits.slowest_rule)) / plan.tick_ms;
+    check_host_ticks(tick_count, plan.nodes.len())
+}
+
+/// Checks the cost of a run that simulates `tick_count` steps of the nodes, Redis and the clients.
+pub(super) fn check_host_ticks(tick_count: u64, node_count: usize) -> Result<(), BadConfig> {
     check_range(
         "the size of the run (hosts × ticks, which grows with the nodes, the duration and the timeouts)",
-        tick_count.saturating_mul(len_u64(&plan.nodes) + 2),
+        tick_count.saturating_mul(node_count as u64 + 2),
         0,
         MAX_HOST_TICKS,
     )

@@ -38,7 +38,7 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
-use netsplit_runtime::causes::MessageId;
+use netsplit_runtime::causes::{Focus, MessageId};
 use netsplit_runtime::node::NodeError;
 use turmoil::Sim;
 
@@ -61,7 +61,7 @@ pub trait Simulator {
     /// Executes `case` on a new thread, so that no thread-local state leaks between runs. The run ends early if another
     /// thread sets `cancel_flag`. It may record more than `mode` asks for.
     fn simulate(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
-        Ok(record(case, mode, cancel_flag))
+        Ok(record(case, &mode, cancel_flag))
     }
 
     /// Explains why two runs with one seed may differ on this machine. Returns `None` if they must not.
@@ -82,6 +82,11 @@ pub(crate) fn run_outline(case: &Case) -> Result<Recording, UnfinishedRun> {
     case.deployment.simulate(case, Mode::Outline, &AtomicBool::new(false))
 }
 
+/// Like [`run`], but may omit the details outside `focus`.
+pub(crate) fn run_focused(case: &Case, focus: Focus) -> Result<Recording, SimulationError> {
+    case.deployment.simulate(case, Mode::Focused(focus), &AtomicBool::new(false)).map_err(|run| run.reason)
+}
+
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
     let recording = case.deployment.simulate(case, Mode::Full, cancel_flag).map_err(|run| run.reason)?;
@@ -90,7 +95,7 @@ pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Opti
 
 /// Repeats the run of a simulated system, but never lets the network take `message`. This tests a recorded cause.
 pub fn run_without_message(case: &Case, message: MessageId) -> Recording {
-    record(case, Mode::Without(message), &AtomicBool::new(false))
+    record(case, &Mode::Without(message), &AtomicBool::new(false))
 }
 
 /// Calls `work` on a new thread that is suitable for a run.
@@ -106,26 +111,30 @@ fn run_thread() -> std::thread::Builder {
 }
 
 /// What a simulation records or changes.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub enum Mode {
     /// Records everything.
     Full,
     /// Omits what only the report of a failure needs.
     Outline,
+    /// Omits the details that the report of one failure does not need.
+    Focused(Focus),
     /// The network never takes this message.
     Without(MessageId),
 }
 
 /// Executes a case whose hosts are all Rust code.
-fn record(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Recording {
+fn record(case: &Case, mode: &Mode, cancel_flag: &AtomicBool) -> Recording {
     let record = || {
         let case = case.clone();
+        let mode = mode.clone();
         watchdog::watch(cancel_flag, watchdog::MAX_STEP_TIME, move |watch| {
             dependencies::run_deterministically(case.seed, || {
                 let state = RunState::new(case);
                 match mode {
                     Mode::Full => {}
                     Mode::Outline => state.keep_only_outline(),
+                    Mode::Focused(focus) => focus.apply(),
                     Mode::Without(message) => state.hosts.recorder.causes.withhold(message),
                 }
 

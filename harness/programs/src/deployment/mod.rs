@@ -131,6 +131,10 @@ impl Judge for ProgramCluster {
         plan.recovery_settings().is_some_and(|settings| settings.max_data_loss.is_some())
     }
 
+    fn chooses_isolation_level(&self) -> bool {
+        self.maelstrom.is_some()
+    }
+
     fn disclaimed_guarantees(&self) -> &'static [&'static str] {
         self.built_in_server().map_or(&[], BuiltInServer::disclaimed_guarantees)
     }

@@ -20,7 +20,7 @@ use netsplit_core::deployment::{Server, Timing};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::default_mix::ScenarioLoad;
 use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults, Planner, number_steps};
-use netsplit_core::plan::{BadConfig, CLIENTS, Config, Delay, Latency, to_millis};
+use netsplit_core::plan::{BadConfig, CLIENTS, Config, Delay, Latency, Setting, to_millis};
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::APPLICATION;
 use netsplit_runtime::node::rng::labeled_rng;
@@ -73,8 +73,12 @@ impl Planner for ProgramCluster {
         nemesis == APPLICATION.name || crate::config_types::drills::find(nemesis).is_some()
     }
 
-    fn varies_duration(&self) -> bool {
-        self.application.recovery.is_some()
+    fn varies_default(&self, setting: Setting) -> bool {
+        match setting {
+            Setting::Clients | Setting::Rate => self.maelstrom.is_none(),
+            Setting::Duration => self.application.recovery.is_some(),
+            Setting::Workload | Setting::Nemesis | Setting::Nodes => false,
+        }
     }
 
     fn default_nemeses(&self, system: &System, seed: u64, visit_index: u64, mix: String) -> String {

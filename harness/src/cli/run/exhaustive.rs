@@ -55,7 +55,8 @@ impl Batch<'_> {
 
     /// Repeats a run that did not pass, saves it and explains it.
     fn report(&self, case: Case) -> Result<()> {
-        let run = self.run_case(case).map_err(|error| CliError::internal(error.into_message()))?;
+        let mut run = self.run_case(case).map_err(|error| CliError::internal(error.into_message()))?;
+        self.save_after_verdict(&mut run)?;
         run.require_agreement()?;
         if run.failure.is_none() {
             for line in describe_failure(&run) {

@@ -1,6 +1,5 @@
 //! Sends each seed of a batch through the [pipeline], and keeps the data for the summary.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -33,7 +32,7 @@ pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) dir: PathBuf,
     pub(super) outcome: RunOutcome,
     pub(super) coverage: Coverage,
-    /// The anomaly in the title of the report.
+    /// The anomaly in the title of the report, which labels the run in a range of seeds.
     pub(super) anomaly_name: Option<String>,
     /// The share of the main phase's operations that succeeded.
     pub(super) success_percent: usize,
@@ -73,14 +72,14 @@ impl Batch<'_> {
     pub(super) fn run_case(&self, case: Case) -> Result<FinishedRun, SeedError> {
         let dir = self.out_dir.join(self.dir_name(&case));
         let mut trial = pipeline::run(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
-        self.save(&mut trial, &dir).map_err(|error| SeedError::Fatal(write_error(&dir, &error).message))?;
+        let has_failed = !trial.signatures().is_empty();
+        self.save_before_verdict(&mut trial, &dir).map_err(|error| SeedError::Fatal(error.message))?;
 
         let operations = trial.recording.history.operations().unwrap_or_default();
         let main_phase = MainPhase::new(&trial.case, &operations);
         let success_percent = main_phase.success_percent();
         let longest_pause = pause::of_run(&trial.case, &trial.recording, &main_phase.operations);
 
-        let has_failed = !trial.signatures().is_empty();
         let name_anomaly = || optional_step::attempt("naming the anomaly", || Report::new(&trial).anomaly_name())?;
         Ok(FinishedRun {
             case: trial.case.clone(),
@@ -89,7 +88,7 @@ impl Batch<'_> {
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
-            anomaly_name: has_failed.then(name_anomaly).flatten(),
+            anomaly_name: (has_failed && self.seed_count() > 1).then(name_anomaly).flatten(),
             success_percent,
             longest_pause,
             notes: RunNotes::collect(&trial),
@@ -98,13 +97,22 @@ impl Batch<'_> {
         })
     }
 
-    fn save(&self, trial: &mut Trial, dir: &Path) -> io::Result<()> {
-        let contents = if self.wants_reports(trial) { Contents::Reports } else { Contents::Data };
-        pipeline::save(trial, dir, contents, |files| {
-            keep_failing_run(dir, files)?;
-            capsule::write_run_dir(dir, files)?;
-            capsule::update_latest_link(dir)
-        })
+    /// Saves a run. The report of a single run's failure waits until the verdict has been printed.
+    fn save_before_verdict(&self, trial: &mut Trial, dir: &Path) -> Result<()> {
+        if trial.signatures().is_empty() {
+            return save(trial, dir, if self.wants_reports(trial) { Contents::Reports } else { Contents::Data });
+        }
+
+        save(trial, dir, Contents::Evidence)?;
+        if self.seed_count() > 1 { save(trial, dir, Contents::Reports) } else { Ok(()) }
+    }
+
+    /// Writes the report that [`Batch::save_before_verdict`] has left out.
+    pub(super) fn save_after_verdict(&self, run: &mut FinishedRun) -> Result<()> {
+        match &mut run.failure {
+            Some(trial) if self.seed_count() == 1 => save(trial, &run.dir, Contents::Reports),
+            _ => Ok(()),
+        }
     }
 
     fn wants_reports(&self, Trial { case, results, .. }: &Trial) -> bool {
@@ -113,4 +121,13 @@ impl Batch<'_> {
         let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || may_be_first || self.print_log;
         is_wanted || results.overall != Overall::Valid || case.is_nondeterministic()
     }
+}
+
+fn save(trial: &mut Trial, dir: &Path, contents: Contents<'_>) -> Result<()> {
+    let result = pipeline::save(trial, dir, contents, |files| {
+        keep_failing_run(dir, files)?;
+        capsule::write_run_dir(dir, files)?;
+        capsule::update_latest_link(dir)
+    });
+    result.map_err(|error| write_error(dir, &error))
 }

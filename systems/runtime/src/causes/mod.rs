@@ -14,9 +14,11 @@
 //! | `parents` | The parents of the current task, and named timers |
 //! | `stream` | Carries them from one end of a connection to the other |
 //! | `batches` | Finds the operation of each item in a message that serves several operations |
+//! | `focus` | Limits the details to those that one report needs |
 //! | `log` | The recorded parents of a run |
 
 mod batches;
+mod focus;
 mod log;
 mod parents;
 mod stream;
@@ -24,6 +26,7 @@ mod stream;
 mod tests;
 
 pub use batches::ItemOperations;
+pub use focus::Focus;
 pub use log::{Blockages, CauseLog, CauseRecorder, LostSegment, MessageId, SentMessage, UnsentRequest};
 pub use parents::{Parents, Wakeup, sleep};
 pub(crate) use stream::Outgoing;

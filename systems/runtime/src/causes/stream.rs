@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{CauseRecorder, Parents, SentMessage};
+use super::{CauseRecorder, Focus, Parents, SentMessage};
 use crate::net::message_log::Connection;
 use crate::sync::Mutex;
 
@@ -131,9 +131,10 @@ impl StreamCauses {
         })
     }
 
-    /// Records a write, which is the entry `log_index` of the message log.
-    pub(crate) fn record_write(&self, mut size_bytes: usize, log_index: usize) {
-        let Some(end) = &self.0 else { return };
+    /// Records a write, which is the entry `log_index` of the message log. Returns whether any of it is in [`Focus`].
+    pub(crate) fn record_write(&self, mut size_bytes: usize, log_index: usize) -> bool {
+        let Some(end) = &self.0 else { return true };
+        let mut has_focused_part = false;
 
         end.with_outgoing(|pipe| {
             while size_bytes > 0 {
@@ -144,14 +145,17 @@ impl StreamCauses {
                 message.size_bytes -= written_bytes;
 
                 let mut reader = Parents::default().with_operation(message.parents.operation);
-                if message.size_bytes == 0 {
-                    reader.message = end.recorder.lock().add(message.logged_at(log_index));
-                } else {
+                let is_in_focus = Focus::includes(message.parents);
+                has_focused_part |= is_in_focus;
+                if message.size_bytes > 0 {
                     pipe.announced.push_front(message);
+                } else if is_in_focus {
+                    reader.message = end.recorder.lock().add(message.logged_at(log_index));
                 }
                 pipe.unread.push_back((written_bytes, reader));
             }
         });
+        has_focused_part
     }
 
     /// Records that the current task has read the next bytes, and now reacts to them.

@@ -26,6 +26,10 @@ pub struct MessageContents {
     /// The size of all prefixes, including those that an outline omits.
     prefix_bytes: usize,
     is_outline: bool,
+    /// The position in `prefixes` of the last prefix.
+    last_prefix_start: usize,
+    /// Whether each entry of the message log is outside the [focus](crate::causes::Focus). Later entries are not.
+    omissions: Vec<bool>,
 }
 
 impl MessageContents {
@@ -42,10 +46,23 @@ impl MessageContents {
     pub(super) fn store_prefix(&mut self, bytes: &[u8]) {
         let length = if self.prefix_bytes < MAX_TOTAL_PREFIX_BYTES { bytes.len().min(MAX_PREFIX_BYTES) } else { 0 };
         self.prefix_bytes += length;
+        self.last_prefix_start = self.prefixes.len();
         if !self.is_outline {
             self.prefixes.extend_from_slice(&bytes[..length]);
         }
         self.hashes.push(hash_bytes(0, bytes));
+    }
+
+    /// Removes the last prefix, which is that of the message at `log_index`.
+    pub(super) fn omit_last_prefix(&mut self, log_index: usize) {
+        self.prefixes.truncate(self.last_prefix_start);
+        self.omissions.resize(log_index, false);
+        self.omissions.push(true);
+    }
+
+    /// Returns whether the message at `log_index` has no details, because it is outside the run's focus.
+    pub fn is_omitted(&self, log_index: usize) -> bool {
+        self.omissions.get(log_index) == Some(&true)
     }
 
     /// Stores the full payload of the message at `log_index`, if it is longer than a prefix and the total limit allows.
@@ -92,8 +109,9 @@ impl MessageContents {
     /// connection attempts and deliveries.
     pub fn pair_with_prefixes<'a>(&'a self, messages: &'a [Message]) -> impl Iterator<Item = (&'a Message, &'a [u8])> {
         let mut offset = 0;
-        messages.iter().map(move |message| {
-            let has_prefix = matches!(message.what, MessageEvent::Send | MessageEvent::Lose);
+        messages.iter().enumerate().map(move |(log_index, message)| {
+            let has_prefix =
+                matches!(message.what, MessageEvent::Send | MessageEvent::Lose) && !self.is_omitted(log_index);
             let prefix_len = if has_prefix { MAX_PREFIX_BYTES.min(message.size_bytes as usize) } else { 0 };
             offset += prefix_len;
             (message, self.prefixes.get(offset - prefix_len..offset).unwrap_or_default())

@@ -108,6 +108,12 @@ impl Recorder {
         self.causes.stop();
     }
 
+    /// Forgets the payload of the last entry, apart from its hash.
+    pub(crate) fn omit_last_payload(&self) {
+        let (log, contents) = &mut *self.recorded.lock();
+        contents.omit_last_prefix(log.messages.len() - 1);
+    }
+
     /// Stores the full payload of the last entry, rather than only its prefix.
     pub(crate) fn store_full_payload(&self, bytes: &[u8]) {
         let (log, contents) = &mut *self.recorded.lock();

@@ -459,8 +459,11 @@ impl AsyncWrite for Stream {
                 MessageEvent::Send,
                 &buffer[..bytes_written],
             );
-            if let Some(log_index) = log_index {
-                self.causes.record_write(bytes_written, log_index);
+            if let Some(log_index) = log_index
+                && !self.causes.record_write(bytes_written, log_index)
+                && let Backend::Simulated { recorder, .. } = &self.net.backend
+            {
+                recorder.omit_last_payload();
             }
             if let Backend::Simulated { links, .. } = &self.net.backend
                 && !self.is_framed

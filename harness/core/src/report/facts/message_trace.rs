@@ -201,7 +201,7 @@ pub fn trace_messages<'a>(
                 return None;
             }
         };
-        if !should_include(position, message.time()) {
+        if contents.is_omitted(position) || !should_include(position, message.time()) {
             return None;
         }
 

@@ -18,6 +18,7 @@ pub mod context;
 pub(crate) mod control;
 pub mod counterexample;
 mod deliveries;
+pub(crate) mod focus;
 pub(crate) mod lost_append;
 pub mod message_trace;
 pub(crate) mod orders;

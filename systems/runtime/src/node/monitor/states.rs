@@ -9,7 +9,7 @@ use crate::annotations::storage::{Decision, LogEntry, Place, QuorumRead, Read, R
 use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
 };
-use crate::causes::Parents;
+use crate::causes::{Focus, Parents};
 use crate::net::debug_log::log_step;
 use crate::net::message_log;
 
@@ -191,7 +191,7 @@ impl StateLog {
         let parents = Parents::current();
         let state_count = state.published_changes.len();
         let reads = &mut state.annotations.storage.reads;
-        if parents.operation.is_some() && reads.len() < MAX_READS {
+        if parents.operation.is_some() && Focus::includes(parents) && reads.len() < MAX_READS {
             reads.push(Read {
                 at: message_log::now(),
                 node: self.node.clone(),
@@ -286,7 +286,9 @@ impl StateLog {
     pub fn report_quorum_read(&self, key: &str, replicas: Vec<Arc<str>>) {
         let Some(mut state) = self.monitor.lock_if_recording() else { return };
         let read = QuorumRead { key: key.to_owned(), replicas, parents: Parents::current() };
-        state.annotations.storage.quorum_reads.push(read);
+        if Focus::includes(read.parents) {
+            state.annotations.storage.quorum_reads.push(read);
+        }
     }
 
     /// See [`InvariantMonitor::report_role`].

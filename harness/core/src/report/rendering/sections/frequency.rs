@@ -10,7 +10,9 @@ use crate::report::sentences::formatting;
 pub(crate) fn section(context: &ReportContext<'_>) -> Section {
     let is_valid = context.results.overall == Overall::Valid;
     let title = if is_valid { "Pass rate" } else { "Failure rate" };
-    let (command_match, command) = context.command(context.case.system.name, "0..50").unzip();
+    // Without the settings of the run, a command would measure the rate of other runs.
+    let has_settings = context.case.config.is_some();
+    let (command_match, command) = context.command(context.case.system.name, "0..50").filter(|_| has_settings).unzip();
     let is_shrunk = command_match != Some(CommandMatch::Exact);
     let description = match context.frequency {
         Some(frequency) => format!(
@@ -19,7 +21,7 @@ pub(crate) fn section(context: &ReportContext<'_>) -> Section {
             formatting::format_count(frequency.runs, "run"),
             if is_shrunk { "the original run before shrinking" } else { "this run" }
         ),
-        None if is_shrunk => {
+        None if is_shrunk && has_settings => {
             "This run was shrunk or edited, so it does not show how often a full run has this result.".to_owned()
         }
         None => "A single run does not show how often this result occurs.".to_owned(),

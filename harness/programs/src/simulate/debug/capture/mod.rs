@@ -47,7 +47,7 @@ pub(crate) fn start(file: File, hosts: &[String]) {
     writer.write_packet(Duration::ZERO, headers::marker(), Some("Start of the run"));
     let sockets = SimulatedSockets::new(&mut writer);
     RunContext::with_extension(|ActiveCapture(capture)| {
-        *capture = Some(Capture { writer, connections: Connections::default(), sockets })
+        *capture = Some(Capture { writer, connections: Connections::default(), sockets });
     });
     for (index, host) in hosts.iter().enumerate() {
         add_host(node_address(index), host);
