@@ -14,3 +14,14 @@ pub(super) fn map_large_blocks() {
         libc::mallopt(libc::M_TRIM_THRESHOLD, 8 << 20);
     }
 }
+
+/// Returns the free pages of every thread's arena to the system. A replay and its report run on other threads than the
+/// checkers did, and so could not reuse those pages.
+pub(super) fn release_free_pages() {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    #[expect(unsafe_code, reason = "the standard library cannot trim the heap")]
+    // SAFETY: `malloc_trim` takes only an integer, and locks each arena while it trims it.
+    unsafe {
+        libc::malloc_trim(0);
+    }
+}

@@ -23,6 +23,7 @@ use netsplit_checker::History;
 use netsplit_core::exhaustive::SearchError;
 use netsplit_core::exhaustive::placements::Placements;
 use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::registry::Registry;
 use netsplit_programs::config_types::ProgramConfig;
 
 use crate::inputs::regions::Placement;
@@ -98,7 +99,7 @@ impl Experiment {
         // The runs with random faults are the longest.
         let sample_run = Run::new(Scenario::HEALTHY, workload.name, 0, 0);
         let config = Config { time_limit: settings.duration, ..sample_run.config(&compared_system, &settings) };
-        config.validate(&compared_system.registry)?;
+        check_limits(&config, &settings.nemeses, &compared_system.registry)?;
 
         let sample = sample_run.plan(&compared_system, &settings)?;
         let placement = Placement::new(&sample, settings.regions.as_ref())?;
@@ -227,6 +228,18 @@ impl Experiment {
         let has_other_node = self.placement.nodes.iter().any(|(node, _)| !failed_hosts.contains(node));
         has_other_node && !self.sample.runs_actions() && !failed_hosts.iter().all(is_only_server)
     }
+}
+
+/// Checks the size of `config` under each of the `nemeses`, without planning its many requests.
+fn check_limits(config: &Config, nemeses: &[String], registry: &Registry) -> Result<(), BadConfig> {
+    config.validate(registry)?;
+    for nemesis in nemeses {
+        let sparse = Config { nemesis: nemesis.clone(), rate: 1, ..config.clone() };
+        if let Err(error @ BadConfig::Size { .. }) = Case::generate(0, &sparse, registry) {
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]

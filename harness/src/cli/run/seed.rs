@@ -18,7 +18,7 @@ use super::notes::RunNotes;
 use super::seed_error::{SeedError, handle_unfinished};
 use super::seed_output::format_node_logs;
 use crate::cli::saved_results::keep_failing_run;
-use crate::cli::{CliError, Result, write_error};
+use crate::cli::{CliError, Result, allocator, write_error};
 
 /// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
 /// needed to regenerate the rest.
@@ -110,7 +110,10 @@ impl Batch<'_> {
     /// Writes the report that [`Batch::save_before_verdict`] has left out.
     pub(super) fn save_after_verdict(&self, run: &mut FinishedRun) -> Result<()> {
         match &mut run.failure {
-            Some(trial) if self.seed_count() == 1 => save(trial, &run.dir, Contents::Reports),
+            Some(trial) if self.seed_count() == 1 => {
+                allocator::release_free_pages();
+                save(trial, &run.dir, Contents::Reports)
+            }
             _ => Ok(()),
         }
     }
