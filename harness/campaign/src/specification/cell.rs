@@ -74,6 +74,11 @@ impl Default for RunSize {
 }
 
 impl RunSize {
+    /// Returns the number of operations that the rate and the length call for.
+    pub(super) fn operation_count(self) -> u64 {
+        self.length_ms.saturating_mul(self.rate.into()) / 1000
+    }
+
     /// Returns the default size with a main phase of the given length.
     pub fn with_length(length: Duration) -> RunSize {
         RunSize::from(&Config { time_limit: length, ..Config::default() })

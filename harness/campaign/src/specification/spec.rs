@@ -168,13 +168,15 @@ impl Spec {
             return Err(config_error(&format_args!("no scenarios to run: {reason}")));
         };
         // An error in one plan would affect every plan, so report it before the campaign starts.
-        let case = spec.run_params(cell, first_seed).generate_case(registry).map_err(|error| config_error(&error))?;
-        let needed_mib = case.scripts.iter().map(Vec::len).sum::<usize>() as u64 / MAX_OPERATIONS_PER_MIB;
+        let params = spec.run_params(cell, first_seed);
+        params.config().validate(registry).map_err(|error| config_error(&error))?;
+        let needed_mib = params.size.operation_count() / MAX_OPERATIONS_PER_MIB;
         if needed_mib > spec.limits.memory_mib {
             return Err(config_error(&format_args!(
                 "a run needs at least {needed_mib} MiB; raise --memory, or lower --duration or --rate"
             )));
         }
+        params.generate_case(registry).map_err(|error| config_error(&error))?;
 
         spec.canary_runs = options.canary_runs.unwrap_or_else(|| spec.default_canary_runs());
         Ok((spec, scenarios.left_out))
@@ -188,7 +190,7 @@ impl Spec {
         }
 
         let sizes = self.cells.iter().map(|cell| self.run_params(cell, self.first_seed).size);
-        let operations = sizes.map(|size| size.length_ms.saturating_mul(size.rate.into()) / 1000).min();
+        let operations = sizes.map(RunSize::operation_count).min();
         OPERATIONS_PER_CANARY_RUN.div_ceil(operations.unwrap_or(0).max(1))
     }
 

@@ -119,7 +119,10 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the messages of the run with their parents.
     pub(crate) fn lineage(&self) -> &Lineage<'a> {
-        self.lineage.get_or_init(|| Lineage::new(self, BTreeSet::new()))
+        match self.account() {
+            Some(account) => &account.lineage,
+            None => self.lineage.get_or_init(|| Lineage::new(self, BTreeSet::new())),
+        }
     }
 
     /// Returns how a write was missed, if `evidence` is the counterexample and has an account of that.

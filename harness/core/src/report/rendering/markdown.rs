@@ -17,21 +17,13 @@ use crate::report::sentences::value_names::{Part, ValueNames};
 use crate::report::sentences::{headline, summary};
 use crate::untrusted;
 
-/// The sections of `report.md`. The others are only on the page.
-const MAIN_SECTIONS: [&str; 5] = ["witness", "argument", "statements", "verdicts", "rules"];
-
 /// Returns `report.md`, and the file of its figure if it has one.
 pub(crate) fn files(context: &ReportContext<'_>) -> OutputFiles {
     let (mut out, figure) = render_summary(context, true);
 
-    let chapters = outline::chapters(context, TimelinePosition::Section).into_iter();
-    for Section { id, title, blocks, .. } in
-        chapters.filter(|chapter| !chapter.is_collapsed).flat_map(|chapter| chapter.sections)
-    {
-        if MAIN_SECTIONS.contains(&id) {
-            out.write_paragraph(&format!("## {}", escaped(&title)));
-            out.write_blocks(&blocks);
-        }
+    for Section { title, blocks, .. } in outline::main_sections(context) {
+        out.write_paragraph(&format!("## {}", escaped(&title)));
+        out.write_blocks(&blocks);
     }
     out.write_paragraph("## Replay");
     out.write_blocks(&outline::replay_blocks(context));

@@ -11,8 +11,7 @@ use crate::rerun_command::Launcher;
 /// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are
 /// initially expanded.
 pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelinePosition) -> Vec<Chapter> {
-    let verdicts_section =
-        Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))]);
+    let verdicts_section = verdicts_section(context);
     let rule_sections = context.case.deployment.sections(context);
     let charts = [
         Some(rates::subsection(context)),
@@ -57,6 +56,22 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
     chapters.push(Chapter::collapsed("details", "Statistics, setup and glossary", detail_sections));
     chapters.retain(|chapter| !chapter.sections.is_empty());
     chapters
+}
+
+/// Returns the few sections that `report.md` has. The others are only on the page.
+pub(super) fn main_sections(context: &ReportContext<'_>) -> Vec<Section> {
+    if context.counterexample().is_none() {
+        let rules = context.case.deployment.sections(context).into_iter().filter(|section| section.id == "rules");
+        return std::iter::once(verdicts_section(context)).chain(rules).collect();
+    }
+
+    let mut sections = counterexample::main_sections(context);
+    sections.extend(context.broken_rule().and_then(|rule| rule.requests_section()));
+    sections
+}
+
+fn verdicts_section(context: &ReportContext<'_>) -> Section {
+    Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))])
 }
 
 pub(super) fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {

@@ -69,19 +69,11 @@ pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelineP
     let Some(first_counterexample) = Counterexample::first(context) else { return Vec::new() };
     let Counterexample { checker, evidence, .. } = first_counterexample;
     let with_scope = |blocks| vec![Block::Scoped(first_counterexample.link_scope.clone(), blocks)];
-    let mut counterexample_blocks = first_counterexample.overview_blocks(timeline_position);
-    counterexample_blocks
-        .push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
-    // A violation can consist of nodes that disagree, without any client operation.
-    let title = if evidence.operations.is_empty() { "Violation" } else { "Counterexample" };
-    let mut sections = vec![Section::new("witness", title, with_scope(counterexample_blocks))];
+    let mut sections = vec![first_counterexample.witness_section(timeline_position)];
     if let Some(blocks) = order_picker::blocks(context, checker, &first_counterexample.operations) {
         sections.push(Section::new("orders", "Try to find a valid order", with_scope(blocks)));
     }
-    let steps = first_counterexample.steps();
-    if !steps.is_empty() {
-        sections.push(Section::new("argument", "Explanation", with_scope(vec![Block::Steps(steps)])));
-    }
+    sections.extend(first_counterexample.argument_section());
     if let Some(blocks) = events::blocks(context, evidence, &first_counterexample.operations) {
         sections.push(Section::new("events", "Sequence of events", with_scope(blocks)));
     }
@@ -92,6 +84,16 @@ pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelineP
         sections.push(Section::new("messages", "Message diagram", vec![Block::Figure(figure.svg(), figure.caption)]));
     }
     sections.extend(other_violations_section(context));
+    sections
+}
+
+/// Returns the first counterexample. Without operations it has no timeline, so its explanation follows.
+pub(crate) fn main_sections(context: &ReportContext<'_>) -> Vec<Section> {
+    let Some(first) = Counterexample::first(context) else { return Vec::new() };
+    let mut sections = vec![first.witness_section(TimelinePosition::Section)];
+    if first.evidence.operations.is_empty() {
+        sections.extend(first.argument_section());
+    }
     sections
 }
 
@@ -149,6 +151,25 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         let indices = operations.iter().map(|operation| operation.index()).collect();
         let link_scope = LinkScope { prefix: format!("e{ordinal}"), operations: indices };
         Counterexample { context, checker, evidence, limits, operations, omitted_count, link_scope }
+    }
+
+    fn witness_section(&self, timeline_position: TimelinePosition) -> Section {
+        let Counterexample { checker, evidence, .. } = self;
+        let mut blocks = self.overview_blocks(timeline_position);
+        blocks.push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
+
+        // A violation can consist of nodes that disagree, without any client operation.
+        let title = if evidence.operations.is_empty() { "Violation" } else { "Counterexample" };
+        Section::new("witness", title, vec![Block::Scoped(self.link_scope.clone(), blocks)])
+    }
+
+    fn argument_section(&self) -> Option<Section> {
+        let steps = self.steps();
+        if steps.is_empty() {
+            return None;
+        }
+        let blocks = vec![Block::Scoped(self.link_scope.clone(), vec![Block::Steps(steps)])];
+        Some(Section::new("argument", "Explanation", blocks))
     }
 
     /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
