@@ -331,6 +331,8 @@ fn only_faults_outside_the_guarantees_explain_a_failed_recovery() {
 #[test]
 fn reports_the_failure_frequency_if_it_was_measured() {
     let mut sample = invalid_run("http://a");
+    assert!(!sample.html().contains("--seeds 0..50"), "without its settings, a command would measure other runs");
+    sample.case.plan.config = Some(crate::plan::Config::default());
     assert!(sample.html().contains("--seeds 0..50"));
     sample.frequency = Some(Frequency { alike: 3, runs: 50, command: None });
     for text in sample.render_all_formats() {
