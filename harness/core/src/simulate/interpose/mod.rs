@@ -21,3 +21,4 @@ mod watchdog;
 mod workers;
 
 pub(crate) use simulation::{Clocks, simulate};
+pub(crate) use watchdog::has_stuck_job;
