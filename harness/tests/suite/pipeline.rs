@@ -68,7 +68,7 @@ fn a_run_with_its_reports_calls_a_checker_once() {
 #[test]
 fn a_focused_replay_gives_the_report_of_a_full_recording() {
     for (system, workload, nemesis) in
-        [("redis-everysec", "set", "power-loss"), ("quorum-weak", "retarget", "partition")]
+        [("redis-everysec", "set", "power-loss"), ("raft-stale-read", "register", "none")]
     {
         let config = Config {
             system: system.into(),
@@ -77,6 +77,7 @@ fn a_focused_replay_gives_the_report_of_a_full_recording() {
             nemesis: nemesis.into(),
             nodes: 3,
             rate: 15,
+            time_limit: Duration::from_secs(40),
             ..Config::default()
         };
         let case = Case::generate(0, &config, &Registry::builtin()).unwrap();
