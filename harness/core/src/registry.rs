@@ -324,23 +324,34 @@ impl Registry {
 
     /// Returns the nemesis with this name or alias, such as `kill` for `crash`.
     pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, UnknownNameError> {
+        self.find_nemesis(name)
+            .ok_or_else(|| UnknownNameError::new("nemesis", name, self.0.nemeses.iter().map(|nemesis| nemesis.name)))
+    }
+
+    /// Like [`Registry::nemesis`], without the cost of suggesting another name.
+    pub(crate) fn find_nemesis(&self, name: &str) -> Option<&'static Nemesis> {
         if let Some(nemesis) = self.deployment().unlisted_nemeses().iter().find(|nemesis| nemesis.name == name) {
-            return Ok(nemesis);
+            return Some(nemesis);
         }
 
         let mut thresholds = self.0.systems.iter().flat_map(|system| &self.hooks(system).thresholds);
         if let Some(threshold) = thresholds.find(|threshold| threshold.nemesis.name == name) {
-            return Ok(&threshold.nemesis);
+            return Some(&threshold.nemesis);
         }
 
-        let lookup = |name| find_by_name("nemesis", name, &self.0.nemeses, |nemesis| nemesis.name);
+        let lookup = |name| self.0.nemeses.iter().copied().find(|nemesis| nemesis.name == name);
         // A user's own nemesis takes precedence over an alias.
-        lookup(name).or_else(|error| lookup(resolve_fault_alias(name)).map_err(|_| error))
+        lookup(name).or_else(|| lookup(resolve_fault_alias(name)))
     }
 
     /// Returns the nemeses in a list of names that are joined by `+` or `,`.
     pub fn parse_nemesis_list(&self, names: &str) -> Result<Vec<&'static Nemesis>, UnknownNameError> {
-        names.split([',', '+']).map(|name| self.nemesis(name.trim())).collect()
+        split_nemesis_list(names).map(|name| self.nemesis(name)).collect()
+    }
+
+    /// Like [`Registry::parse_nemesis_list`], without the cost of suggesting another name.
+    pub(crate) fn find_nemeses(&self, names: &str) -> Option<Vec<&'static Nemesis>> {
+        split_nemesis_list(names).map(|name| self.find_nemesis(name)).collect()
     }
 
     /// Rewrites a list of nemeses in the form that plans store: `partition+kill` becomes `partition,crash`.
@@ -401,6 +412,10 @@ fn assert_distinct(kind: &str, names: impl Iterator<Item = &'static str>) {
     for name in names {
         assert!(seen_names.insert(name), "duplicate name in the registry: {kind} `{name}`");
     }
+}
+
+fn split_nemesis_list(names: &str) -> impl Iterator<Item = &str> {
+    names.split([',', '+']).map(str::trim)
 }
 
 #[cfg(test)]

@@ -185,8 +185,9 @@ impl Case {
     /// Returns the fault families of the run. These include the families of the requested nemeses, even if they
     /// generated no fault, and those of the scheduled faults and slow disks.
     pub fn families(&self) -> Vec<&str> {
-        let mut nemeses = self.registry.parse_nemesis_list(&self.nemesis).unwrap_or_default();
-        nemeses.extend(self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok()));
+        // A schedule that was written by hand has no registered nemesis.
+        let mut nemeses = self.registry.find_nemeses(&self.nemesis).unwrap_or_default();
+        nemeses.extend(self.swarm.iter().filter_map(|member| self.registry.find_nemesis(&member.nemesis)));
 
         let mut families = BTreeSet::from_iter(self.families_in_plan());
         families.extend(nemeses.iter().flat_map(|nemesis| nemesis.families));
