@@ -13,7 +13,7 @@ use std::sync::{Condvar, Mutex};
 use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use self::interpose::{Clocks, simulate};
+use self::interpose::{Clocks, has_stuck_job, simulate};
 
 #[path = "../src/simulate/interpose/mod.rs"]
 mod interpose;
@@ -80,6 +80,7 @@ fn a_blocking_job_can_wait_for_the_main_thread() {
 
         sender.send(3).unwrap();
         assert!(job.is_finished());
+        assert!(!has_stuck_job());
         job.await.unwrap()
     });
     assert_eq!(received, Ok(3));
