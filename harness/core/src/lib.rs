@@ -24,11 +24,11 @@
 //! | [`exhaustive`] | Plans one run for every placement of one fault. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
 //! | [`optional_step`] | Keeps a bug in shrinking or reporting from losing a verdict. |
-//! | [`deployment`] | Says what runs on the nodes, so that no stage has to ask. |
+//! | [`deployment`] | Hides the kind of the nodes from the stages of a run. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
 //! | [`regressions`], [`commits`] | Replay the stored runs of earlier bugs, and record their Git commits. |
 //! | [`rerun_command`], [`notice`], [`text`], [`real_duration`] | Format commands, notices and counts, and parse time limits. |
-//! | [`untrusted`], [`suggestions`], [`date`] | Read and quote what users write. |
+//! | [`untrusted`], [`suggestions`], [`date`] | Parse and quote users' input. |
 //!
 //! The core does not depend on the example systems. `netsplit-systems` registers its
 //! [`Catalog`](netsplit_runtime::catalog::Catalog) at link time, so a crate that needs only that registration has the line

@@ -7,7 +7,7 @@
 //! | Step | Function |
 //! |---|---|
 //! | Plan | [`Case::generate`] |
-//! | Simulate, check and judge | [`run`], or [`Trial::run`] and [`Trial::outline`] if a search needs only the verdict |
+//! | Simulate and check | [`run`], or [`Trial::run`] and [`Trial::outline`] if a search needs only the verdict |
 //! | Shrink | [`shrink`](crate::shrink::shrink) |
 //! | Report | [`save`], or [`Trial::write`] for a run that has recorded everything |
 
@@ -22,7 +22,7 @@ pub use crate::run_files::Contents;
 use crate::simulate::{self, UnfinishedRun};
 pub use crate::trial::Trial;
 
-/// Simulates, checks and judges one run.
+/// Simulates and checks one run.
 ///
 /// `case` is its plan, which lists every request and every fault before anything runs. [`Case::generate`] derives a plan from
 /// a seed, and the [exhaustive search](crate::exhaustive) derives one from each placement of a fault.

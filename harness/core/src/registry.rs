@@ -188,7 +188,7 @@ impl Registry {
         self
     }
 
-    /// Returns what runs on the nodes of this registry's systems.
+    /// Returns the deployment of this registry's systems.
     pub fn deployment(&self) -> &PlannedDeployment {
         &self.0.deployment
     }

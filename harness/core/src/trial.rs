@@ -25,14 +25,14 @@ pub struct Trial {
     pub(crate) conclusions: Conclusions,
 }
 
-/// What follows from the other fields of a [`Trial`]. A search needs none of it, so each part is computed on first use.
+/// Facts derived from the other fields of a [`Trial`]. A search needs none of them, so each is computed on first use.
 #[derive(Default)]
 pub(crate) struct Conclusions {
     pub(crate) assessment: OnceLock<Assessment>,
     pub(crate) attribution: OnceLock<Option<Box<Attribution>>>,
 }
 
-/// A trial is cloned in order to be changed, so the clone draws its own conclusions.
+/// A trial is cloned in order to be changed, so the clone derives these facts again.
 impl Clone for Conclusions {
     fn clone(&self) -> Conclusions {
         Conclusions::default()

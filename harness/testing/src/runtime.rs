@@ -1,4 +1,4 @@
-//! What a node can use: the network, the disk, the clock and the random number generator.
+//! A node's environment: the network, the disk, the clock and the random number generator.
 //!
 //! Each node of a system is an async function that takes a [`Node`](node::Node), so the same code runs in the simulation
 //! and on real sockets. A [`System`](system::System) gives the function a name and states the system's guarantees.

@@ -29,7 +29,7 @@ pub struct RunContext {
     pub(crate) receive_buffer: RefCell<Vec<u8>>,
     /// The limit on the recorded details, if there is one.
     pub(crate) focus: RefCell<Option<Focus>>,
-    /// What is known about the errors of requests.
+    /// The details of the errors of requests.
     pub errors: RefCell<RecordedErrors>,
     /// The time between two steps, when turmoil's clock is unavailable because no host is running.
     pub time_between_steps: Cell<Duration>,

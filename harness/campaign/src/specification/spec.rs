@@ -87,7 +87,7 @@ pub struct Spec {
 }
 
 impl Spec {
-    /// Returns what runs on the nodes.
+    /// Returns the deployment of the nodes.
     pub(crate) fn deployment(&self) -> &dyn Deployment {
         netsplit_programs::deployment_of(self.cluster.as_ref())
     }

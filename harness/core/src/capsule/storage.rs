@@ -1,4 +1,4 @@
-//! What a capsule stores about a deployment.
+//! The part of a capsule that describes a deployment.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

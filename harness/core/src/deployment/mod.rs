@@ -28,7 +28,7 @@ use crate::report::Narrator;
 use crate::shrink::Shrinker;
 use crate::simulate::Simulator;
 
-/// What runs on the nodes. It has one part for each stage of a run.
+/// The software that runs on the nodes. It has one part for each stage of a run.
 pub trait Deployment:
     Layout + Planner + Simulator + Judge + Shrinker + Narrator + Storage + Project + Any + Send + Sync
 {

@@ -1,4 +1,4 @@
-//! What the user chose for a run. [`Case::generate`](super::case::Case::generate) combines it with a seed.
+//! The options of a run. [`Case::generate`](super::case::Case::generate) combines them with a seed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -76,7 +76,7 @@ pub struct Plan {
     pub thresholds: BTreeMap<String, usize>,
     /// The Redis implementation to use.
     pub redis: RedisKind,
-    /// What runs on the nodes.
+    /// The software that runs on the nodes.
     #[serde(rename = "cluster", default, skip_serializing_if = "PlannedDeployment::has_no_config")]
     pub deployment: PlannedDeployment,
     /// The names of the nodes.

@@ -65,7 +65,7 @@ pub struct Recording {
     pub record: MessageLog,
     /// The contents of the logged messages.
     pub contents: MessageContents,
-    /// What the nodes, the clients and the simulation have noted about the events.
+    /// The annotations that the nodes, the clients and the simulation have added to the events.
     pub annotations: Annotations,
     /// The log output of the nodes.
     pub log: Log,

@@ -1,4 +1,4 @@
-//! What a deployment adds to a report.
+//! The sentences and sections that a deployment adds to a report.
 
 use std::borrow::Cow;
 use std::time::Duration;

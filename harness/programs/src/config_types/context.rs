@@ -1,4 +1,4 @@
-//! What the validation of a config and the expansion of its placeholders pass around.
+//! The context for validating a config and expanding its placeholders.
 
 use std::path::Path;
 

@@ -21,7 +21,7 @@ use netsplit_core::simulate::{ErrorScope, Mode, SimulationError, Simulator, Unfi
 use crate::diagnosis::sources::{ProgramSources, history_checks};
 use crate::{project, redis_server, simulate};
 
-/// Runs and judges like a config, and is otherwise like any Rust nodes.
+/// Is simulated and checked like a config, and otherwise behaves like Rust nodes.
 pub(super) struct RealRedis;
 
 impl Deployment for RealRedis {}

@@ -1,4 +1,4 @@
-//! What the output says about a run besides its verdict.
+//! The notes that follow the verdict of a run.
 
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::pipeline::Trial;
@@ -10,7 +10,7 @@ use netsplit_programs::diagnosis::{guesses, recovery, server_errors};
 use super::seed_output::describe_seed_settings;
 use crate::cli::{bytecode_hint, crashes};
 
-/// What a run shows about its load, its rules and its nodes.
+/// Observations about a run's load, rules and nodes.
 pub(in crate::cli) struct RunNotes {
     /// The conditions that must be true in at least one run of the batch.
     pub(super) goals: Goals,
