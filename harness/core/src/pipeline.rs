@@ -49,8 +49,8 @@ pub fn run(case: Case) -> Result<Trial, UnfinishedRun> {
 
 /// Passes the files of a trial from [`run`] to `write`, which stores them in `dir`.
 ///
-/// The report of a failure needs a replay, which records what each node held and sent. Save the [`Contents::Evidence`] first,
-/// so that it survives if the replay or the report runs out of memory.
+/// The report of a failure needs a replay, which records the nodes' states and messages. Save the
+/// [`Contents::Evidence`] first, so that it survives if the replay or the report runs out of memory.
 pub fn save(
     trial: &mut Trial,
     dir: &Path,

@@ -107,7 +107,7 @@ impl Batch<'_> {
         if self.seed_count() > 1 { save(trial, dir, Contents::Reports) } else { Ok(()) }
     }
 
-    /// Writes the report that [`Batch::save_before_verdict`] has left out.
+    /// Writes the report that [`Batch::save_before_verdict`] has skipped.
     pub(super) fn save_after_verdict(&self, run: &mut FinishedRun) -> Result<()> {
         match &mut run.failure {
             Some(trial) if self.seed_count() == 1 => {

@@ -14,7 +14,7 @@ use crate::trial::Trial;
 /// The time around the operations of a counterexample in which a message can be among their causes or effects.
 const MARGIN: Duration = Duration::from_secs(10);
 
-/// Returns the focus for the first counterexample of `trial`. A report shows only the history of the others.
+/// Returns the focus for the first counterexample of `trial`. For later ones, a report shows only the history.
 pub(crate) fn of_report(trial: &Trial) -> Focus {
     let context = ReportContext::of_trial(trial);
     let evidence = context.counterexample().map(|(_, evidence)| evidence);

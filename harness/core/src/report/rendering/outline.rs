@@ -58,7 +58,7 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
     chapters
 }
 
-/// Returns the few sections that `report.md` has. The others are only on the page.
+/// Returns the few sections that `report.md` has. The remaining sections are only on the page.
 pub(super) fn main_sections(context: &ReportContext<'_>) -> Vec<Section> {
     if context.counterexample().is_none() {
         let rules = context.case.deployment.sections(context).into_iter().filter(|section| section.id == "rules");
