@@ -81,7 +81,8 @@ pub mod design {
     pub use netsplit_runtime::net::peers::Peers;
     pub use netsplit_runtime::net::{http, peers};
     pub use netsplit_runtime::node::journal::Journal;
-    pub use netsplit_runtime::system::{BASELINE_FAULTS, LossReason};
+    pub use netsplit_runtime::node::lifecycle::{MemberList, StartReason};
+    pub use netsplit_runtime::system::{BASELINE_FAULTS, LossReason, baseline_faults_with};
     pub use netsplit_systems::shortener::{Links, Target, Unavailable, WriteResult, api};
 }
 
@@ -109,7 +110,7 @@ pub mod plan {
 pub mod recording {
     pub use netsplit_core::recording::log::{Log, LogLine};
     pub use netsplit_core::recording::{
-        EarlyEnd, EarlyTermination, Exit, MonotonicReading, NodeFailure, Recording, StuckNode,
+        EarlyEnd, EarlyTermination, Exit, MonotonicReading, NodeFailure, Recording, StuckCause, StuckNode,
     };
 }
 

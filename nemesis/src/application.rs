@@ -8,7 +8,7 @@ pub use crate::episodes::fault_per_episode;
 use crate::episodes::{Episode, generate_episodes, into_schedule};
 use crate::target::TargetSpec;
 use crate::target::TargetSpec::{AllNodes, OneNode};
-use crate::{Fault, Nemesis, Phase, Schedule, Skew, Target};
+use crate::{Fault, Nemesis, Phase, Schedule, Skew};
 
 /// Resets connections while both ends keep running, as a load balancer or a proxy does when it restarts.
 pub const RESET: Nemesis = Nemesis {
@@ -35,27 +35,6 @@ pub const BLACK_HOLE: Nemesis = Nemesis {
             peers: Vec::new(),
             connection: random_connection(rng),
         })
-    },
-};
-
-/// Stops one node at a time with its stop signal.
-pub const STOP: Nemesis = Nemesis {
-    name: "stop",
-    about: "stops one node with SIGTERM, kills it after a grace period, and restarts it (real programs)",
-    families: &["stop"],
-    schedule: |rng, cluster, phase| {
-        fault_per_episode(rng, phase, |rng| Fault::graceful_stop(OneNode.select(rng, cluster)))
-    },
-};
-
-/// Stops and restarts every node in turn.
-pub const ROLLING_DEPLOY: Nemesis = Nemesis {
-    name: "rolling-deploy",
-    about: "gracefully stops and restarts every node, one at a time (real programs)",
-    families: &["stop"],
-    schedule: |rng, cluster, phase| {
-        let faults = cluster.nodes.iter().map(|node| Fault::graceful_stop(vec![Target::Host(node.clone())]));
-        spread_over_phase(rng, phase, faults.collect())
     },
 };
 

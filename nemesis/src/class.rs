@@ -13,6 +13,10 @@ pub enum FaultClass {
     Kill,
     /// Turns off machines. Their peers are not notified.
     PowerOff,
+    /// Copies disks, and restarts their machines from the copies at the end of the step.
+    Restore,
+    /// Changes the member list of the cluster.
+    Membership,
     /// Suspends processes.
     Pause,
     /// Changes the order in which the threads of a real program run.
@@ -21,7 +25,7 @@ pub enum FaultClass {
     Clock,
     /// Makes disk operations fail or slow down while the process keeps running.
     Disk,
-    /// Signals real programs to exit, and keeps them down once they have exited.
+    /// Signals processes to exit, and keeps them down once they have exited.
     Stop,
     /// Acts on individual connections, requests or processes of real programs.
     Program,

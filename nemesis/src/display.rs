@@ -24,6 +24,9 @@ impl fmt::Display for Fault {
                 write!(f, "power loss at {targets}, in the middle of a write ({torn_permille} ‰ of it is kept)")
             }
             Fault::Amnesia { .. } => write!(f, "the disk of {targets} is lost"),
+            Fault::Replace { .. } => write!(f, "replace {targets}"),
+            Fault::Restore { .. } => write!(f, "back up and later restore {targets}"),
+            Fault::Leave { .. } => write!(f, "remove {targets} from the cluster"),
             Fault::Pause { .. } => write!(f, "pause {targets}"),
             Fault::Interleave { order, .. } => {
                 write!(f, "the threads of {targets} run in another order (number {order})")

@@ -7,10 +7,11 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::application::{KILL_CHILD, RESET, ROLLING_DEPLOY};
+use crate::application::{KILL_CHILD, RESET};
 use crate::crash::{FAST_RESTART, STAGGERED_RESTART};
 use crate::each_node::{ISOLATE_EACH, POWER_OFF_EACH};
 use crate::interleave::INTERLEAVE;
+use crate::operations::{REPLACE, ROLLING_DEPLOY};
 use crate::power::BLACKOUT;
 use crate::{Nemesis, Schedule, Step};
 
@@ -18,7 +19,7 @@ use crate::{Nemesis, Schedule, Step};
 const DURATION_BOUNDARIES_MS: [u64; 9] = [100, 200, 400, 800, 1600, 3500, 7000, 15_000, 30_000];
 
 /// The nemeses whose timing is essential and must not be changed.
-const FIXED_TIMING_NEMESES: [&str; 11] = [
+const FIXED_TIMING_NEMESES: [&str; 12] = [
     crate::chain::CHAIN.name,
     crate::disk_speeds::DISK_SPEEDS.name,
     ISOLATE_EACH.name,
@@ -26,6 +27,7 @@ const FIXED_TIMING_NEMESES: [&str; 11] = [
     RESET.name,
     KILL_CHILD.name,
     ROLLING_DEPLOY.name,
+    REPLACE.name,
     FAST_RESTART.name,
     STAGGERED_RESTART.name,
     BLACKOUT.name,

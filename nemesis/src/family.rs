@@ -17,8 +17,14 @@ pub enum Family {
     Crash,
     /// Power loss, which discards unsynced writes.
     PowerLoss,
-    /// Loss of a whole disk.
+    /// Loss of a whole disk, which nobody announces.
     Amnesia,
+    /// Replacements of hosts with empty hosts.
+    Replace,
+    /// Restarts from a backup.
+    Restore,
+    /// Nodes that leave and join the cluster.
+    Resize,
     /// Paused processes.
     Pause,
     /// Changes to the thread schedule.
@@ -80,6 +86,9 @@ impl Family {
             Family::Crash => "crash",
             Family::PowerLoss => "power-loss",
             Family::Amnesia => "amnesia",
+            Family::Replace => "replace",
+            Family::Restore => "restore",
+            Family::Resize => "resize",
             Family::Pause => "pause",
             Family::Interleave => "interleave",
             Family::Skew => "skew",
@@ -105,9 +114,16 @@ impl Family {
         }
     }
 
+    /// The families of the steps that an operator performs.
+    pub const OPERATIONS: [Family; 4] = [Family::Replace, Family::Resize, Family::Restore, Family::Stop];
+
+    /// Returns whether `name` is the name of one of the [`Family::OPERATIONS`].
+    pub fn is_operation(name: &str) -> bool {
+        Family::from_name(name).is_some_and(|family| Family::OPERATIONS.contains(&family))
+    }
+
     /// The families whose faults exist only for real programs.
-    pub const PROGRAM_ONLY: [Family; 8] = [
-        Family::Stop,
+    pub const PROGRAM_ONLY: [Family; 7] = [
         Family::KillChild,
         Family::Call,
         Family::CallCrash,
@@ -124,13 +140,14 @@ impl Family {
 
     /// Returns whether the family `name` kills every process of a node, whatever the kind of node.
     pub fn kills_nodes(name: &str) -> bool {
-        Family::from_name(name)
-            .is_some_and(|family| matches!(family, Family::Crash | Family::PowerLoss | Family::Amnesia))
+        Family::from_name(name).is_some_and(|family| {
+            matches!(family, Family::Crash | Family::PowerLoss | Family::Amnesia | Family::Replace)
+        })
     }
 
     /// Returns whether a claim covers the family `name` because it covers other families, so that a list can omit it.
     pub fn is_implied(name: &str) -> bool {
-        name == Family::Connection.name() || Family::is_program_only(name)
+        [Family::Connection, Family::Stop].map(Family::name).contains(&name) || Family::is_program_only(name)
     }
 }
 

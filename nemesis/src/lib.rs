@@ -14,6 +14,7 @@
 //! | [`mid_write`], [`mid_message`] | Time a fault to a disk write or to a message in flight. |
 //! | [`single_host`] | Partitions the clients from a cluster that has only one host. |
 //! | [`crash`], [`power`], [`pause`], [`leader`] | Kill or pause processes, and power off machines. |
+//! | [`operations`] | Deploy, replace, restore and resize. |
 //! | [`each_node`] | Isolates or powers off every node in turn. |
 //! | [`depose`] | Deposes one leader after another. |
 //! | [`chain`] | Hits one host again while it recovers. |
@@ -55,6 +56,7 @@ pub mod message_faults;
 pub mod mid_message;
 pub mod mid_write;
 pub mod one_way;
+pub mod operations;
 pub mod partition;
 pub mod pause;
 pub mod power;

@@ -39,6 +39,14 @@ impl Fault {
             }
         }
         match self {
+            Fault::Leave { .. } => {
+                let leaving = self.resolve_targets(None);
+                if let Some(host) = leaving.iter().find(|host| !cluster.nodes.contains(host)) {
+                    return Some(format!("removes `{host}`, which is not a node"));
+                }
+                let keeps_a_node = cluster.nodes.iter().any(|node| !leaving.contains(node));
+                (!keeps_a_node).then(|| "removes every node; a cluster needs one member".to_owned())
+            }
             Fault::CutLinks { links, .. } => links.iter().find_map(|(a, b)| {
                 let unknown_host = [a, b].into_iter().find(|host| !valid_hosts.contains(host));
                 unknown_host

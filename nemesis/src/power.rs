@@ -69,10 +69,10 @@ fn random_majority(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
     sample_hosts(rng, &cluster.nodes, target_count).into_iter().map(Target::Host).collect()
 }
 
-/// Replaces a machine with a new machine that has an empty disk.
+/// Erases a disk without telling any node.
 pub const AMNESIA: Nemesis = Nemesis {
     name: "amnesia",
-    about: "erases the disk of one node or Redis and restarts it",
+    about: "erases the disk of one node or Redis and restarts it, without telling any node",
     families: &["amnesia"],
     schedule: |rng, cluster, phase| {
         let target_specs = [OneNode, Redis];

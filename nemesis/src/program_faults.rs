@@ -1,7 +1,7 @@
 //! The parameters, limits and descriptions of the faults that act on a program or on one of its connections.
 //!
 //! The injector does not apply these faults itself. It passes them to [`Machines`](crate::inject::Machines), whose
-//! implementation controls the programs. Simulated nodes can have only the faults of connections.
+//! implementation controls the programs. Rust nodes can have only graceful stops, actions and the faults of connections.
 
 use serde::{Deserialize, Serialize};
 
@@ -85,7 +85,7 @@ impl Fault {
     /// Returns `true` if the fault can end a process on its targets, even if the targets are not down for the whole
     /// step.
     pub fn kills_processes(&self) -> bool {
-        self.stops_processes() || matches!(self.typed_family(), Family::KillChild | Family::CallCrash)
+        self.stops_processes() || matches!(self.typed_family(), Family::KillChild | Family::CallCrash | Family::Restore)
     }
 
     /// Returns the nodes at the other end of the connections that the fault affects. An empty list means every node.

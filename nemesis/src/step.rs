@@ -42,6 +42,11 @@ impl Step {
         Step { at_ms, lasts_ms: self.ends_ms().saturating_sub(at_ms), mid_sync: false, ..self.clone() }
     }
 
+    /// Returns whether the cluster is created without the step's nodes, so that the end of the step adds them.
+    pub fn adds_nodes(&self) -> bool {
+        self.at_ms == 0 && matches!(self.fault, Fault::Leave { .. })
+    }
+
     /// Returns the time at which the fault is healed, in milliseconds.
     pub fn ends_ms(&self) -> u64 {
         self.at_ms.saturating_add(self.lasts_ms)

@@ -95,6 +95,14 @@ const OTHER_ENTRIES: &[Entry] = &[
     Flawed(&leader::buggy::LEADER_DOUBLE_VOTE_FLAW),
     Flawed(&shortener::tables::buggy::TABLES_FORCE_LOAD_FLAW),
     Flawed(&supervisor::buggy::SUPERVISOR_NO_HANDOFF_FLAW),
+    Flawed(&shortener::quorum::buggy_operations::QUORUM_SERVES_EMPTY_FLAW),
+    Flawed(&shortener::quorum::buggy_operations::QUORUM_ONE_SOURCE_FLAW),
+    Flawed(&shortener::quorum::buggy_operations::QUORUM_NO_CRASH_VECTORS_FLAW),
+    Flawed(&shortener::quorum::buggy_operations::QUORUM_ONE_LIST_FLAW),
+    Flawed(&raft::buggy::RAFT_EMPTY_VOTES_FLAW),
+    Flawed(&raft::buggy::RAFT_EARLY_CHANGE_FLAW),
+    Flawed(&shortener::crdt::buggy::CRDT_REUSED_ACTOR_FLAW),
+    Flawed(&shortener::cached::owner::REDIS_RING_RETURNS_STALE_FLAW),
 ];
 
 /// Deliberately broken systems for netsplit's own tests. They are hidden from all listings.

@@ -40,6 +40,7 @@ pub mod leader;
 pub mod mailbox;
 pub mod map_reduce;
 pub mod membership;
+mod operations;
 pub mod ping_pong;
 pub mod raft;
 pub mod registry;

@@ -29,7 +29,7 @@ pub const PRESENCE: Workload = Workload {
 };
 
 /// The faults and exit events that kill a node's members along with the node.
-pub const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
+pub const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "replace", "exit", "dead"];
 
 /// The number of groups.
 const GROUP_COUNT: usize = 5;

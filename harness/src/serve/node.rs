@@ -12,6 +12,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::node::Node;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::Disk;
+use netsplit_runtime::node::lifecycle::Lifecycle;
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
@@ -65,6 +66,7 @@ pub(crate) fn run(
         net: Net::real(name.clone(), Arc::new(layout.address_book()))
             .with_index_page(&requests::landing_page(system, name, layout)),
         board: InvariantMonitor::default(),
+        lifecycle: Lifecycle::fixed(name, layout.node_names()),
     };
     let runtime = Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;
     let local_set = LocalSet::new();

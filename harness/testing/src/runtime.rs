@@ -14,6 +14,7 @@ pub mod net {
 
 /// A node's name, peers, disk, clock and random number generator.
 pub mod node {
+    pub use netsplit_runtime::node::lifecycle::{Lifecycle, Member, MemberList, StartReason};
     pub use netsplit_runtime::node::{
         HTTP_PORT, Node, NodeError, NodeFuture, PEER_PORT, REDIS_HOST, REDIS_PORT, clock, disk, journal, majority,
         monitor, rng, spawn,
@@ -23,6 +24,7 @@ pub mod node {
 /// The description of a system: its operations, guarantees and known failure modes.
 pub mod system {
     pub use netsplit_runtime::system::{
-        BASELINE_FAULTS, Claim, FsyncPolicy, Level, LossReason, Offer, System, baseline_faults_without, description,
+        BASELINE_FAULTS, Claim, FsyncPolicy, Level, LossReason, Offer, System, baseline_faults_with,
+        baseline_faults_without, description,
     };
 }

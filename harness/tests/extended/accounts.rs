@@ -66,7 +66,8 @@ fn check_failure(trial: &Trial) -> Result<(Vec<&'static str>, Vec<Verdict>), Str
 fn every_buggy_variant_has_an_account_that_matches_its_recording() {
     let all_verdicts = Mutex::new(Vec::new());
     check_in_parallel(BUGS, |bug| {
-        let (_, verdicts) = check_first_failure(|seed| generate_case(bug.system, bug.workload, bug.nemesis, seed))?;
+        let [cell, _] = bug.cells();
+        let (_, verdicts) = check_first_failure(|seed| generate_case(&cell.system, bug.workload, bug.nemesis, seed))?;
         all_verdicts.lock().unwrap().extend(verdicts);
         Ok(())
     });

@@ -82,11 +82,12 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
         let Bug { system, workload, nemesis, anomalies, .. } = bug;
         let advice = format!("if the runs changed on purpose, run `netsplit planted-bugs {system}`");
         let seed = known_failing_seed(bug).ok_or_else(|| format!("{system} has no known failing seed; {advice}"))?;
-        let results = run_and_check(&generate_case(system, workload, nemesis, seed));
+        let [cell, _] = bug.cells();
+        let results = run_and_check(&generate_case(&cell.system, workload, nemesis, seed));
         if results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str())) {
             return Ok(());
         }
-        let command = repro_command(system, workload, nemesis, &seed.to_string());
+        let command = repro_command(&cell.system, workload, nemesis, &seed.to_string());
         Err(format!("{system} was not caught by `{command}`; {advice}"))
     });
 }

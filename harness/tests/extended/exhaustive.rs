@@ -5,9 +5,21 @@ use serde_json::Value;
 
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
-/// The variants of the shorteners that need a second fault or another kind: two restarts, a late message, and a voter that has
-/// fallen behind.
-const BEYOND_ONE_FAULT: [&str; 3] = ["redis-torn-multi", "redis-ring-twice", "raft-any-leader"];
+/// The variants of the shorteners that need a second fault or another kind: two restarts, a late message, a voter that has fallen
+/// behind, and slow disks.
+const BEYOND_ONE_FAULT: [&str; 4] =
+    ["redis-torn-multi", "redis-ring-twice", "raft-any-leader", "quorum-no-crash-vectors"];
+
+/// The operation under which each variant with such a bug is searched.
+const OPERATIONS: [(&str, &str); 7] = [
+    ("quorum-serves-empty", "replace"),
+    ("quorum-one-source", "replace"),
+    ("quorum-one-list", "resize"),
+    ("raft-empty-votes", "replace"),
+    ("raft-early-change", "resize"),
+    ("crdt-reused-actor", "replace"),
+    ("redis-ring-returns-stale", "resize"),
+];
 
 /// Runs a search, and returns its JSON document.
 fn search(exit_code: i32, arguments: &str) -> Value {
@@ -28,7 +40,26 @@ fn assert_correct_designs_pass(nodes: u32) {
     for system in ["ping-pong", "redis", "quorum", "raft", "crdt"] {
         let hosts = nodes + u32::from(system == "redis");
         let expected = 2_usize.pow(hosts - 1) - 1 + 5 * hosts as usize + 1;
-        assert_eq!(count(&search(0, &format!("{system} --nodes {nodes}")), "valid"), expected, "{system}");
+        let document = search(0, &format!("{system} --nodes {nodes} --nemesis partition+crash+power-loss+pause+skew"));
+        assert_eq!(count(&document, "valid"), expected, "{system}");
+    }
+}
+
+#[test]
+fn a_replacement_is_paired_with_each_fault_of_each_host() {
+    let document = search(0, "quorum --nodes 3 --nemesis replace --workload retarget");
+    assert_eq!((count(&document, "valid"), document["pairs"].as_array().map(Vec::len)), (3, Some(27)));
+}
+
+#[test]
+fn the_correct_designs_pass_every_operation_that_they_claim() {
+    for nodes in 3..=5 {
+        for system in ["quorum", "raft"] {
+            search(0, &format!("{system} --nodes {nodes} --nemesis replace+restore+resize+rolling-deploy"));
+        }
+        for system in ["ping-pong", "redis", "redis-ring", "crdt"] {
+            search(0, &format!("{system} --nodes {nodes} --nemesis resize+rolling-deploy"));
+        }
     }
 }
 
@@ -77,7 +108,9 @@ fn every_variant_that_needs_at_most_one_fault_is_found() {
 
     assert!(variants.len() >= 27, "{variants:?}");
     for variant in variants {
-        assert_eq!(search(1, &format!("{variant} --nodes 3 --fail-fast"))["verdict"], "invalid", "{variant}");
+        let operation = OPERATIONS.iter().find(|(name, _)| *name == variant);
+        let nemesis = operation.map_or_default(|(_, operation)| format!(" --nemesis {operation}"));
+        assert_eq!(search(1, &format!("{variant} --nodes 3 --fail-fast{nemesis}"))["verdict"], "invalid", "{variant}");
     }
 }
 

@@ -13,6 +13,7 @@ use hyper::{Request, Response};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
+use netsplit_runtime::node::lifecycle::Lifecycle;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::redis::aof::TornTransactionPolicy;
 use netsplit_runtime::redis::{AppendFsync, EmbeddedRedis, host};
@@ -153,6 +154,7 @@ fn start_node(
             clock: Clock::default(),
             net: net.clone(),
             board: monitor.clone(),
+            lifecycle: Lifecycle::fixed(&id, NODES.map(Arc::from)),
         })
     });
 }

@@ -21,6 +21,22 @@ macro_rules! fields_exist {
     };
 }
 
+/// `docs/operations.md`.
+mod operations {
+    use netsplit::design::{MemberList, StartReason};
+    use netsplit::runtime::node::{Lifecycle, Node};
+
+    values_exist!(
+        Lifecycle::start_reason,
+        Lifecycle::member,
+        StartReason::Ordinary,
+        StartReason::Replacement,
+        StartReason::Restore
+    );
+    fields_exist!(Node: lifecycle);
+    fields_exist!(MemberList: number, members, previous);
+}
+
 /// `docs/rust.md`, `docs/verdicts.md` and the crate docs of `netsplit-testing`.
 mod testing_crate {
     use netsplit_testing::direct::drive;

@@ -44,6 +44,7 @@ mod migration;
 mod network;
 mod next_steps;
 mod nights;
+mod operations;
 mod output;
 mod own_design;
 mod panics;

@@ -20,6 +20,9 @@ impl Fault {
             Fault::Crash { .. } => Family::Crash,
             Fault::PowerLoss { .. } => Family::PowerLoss,
             Fault::Amnesia { .. } => Family::Amnesia,
+            Fault::Replace { .. } => Family::Replace,
+            Fault::Restore { .. } => Family::Restore,
+            Fault::Leave { .. } => Family::Resize,
             Fault::Pause { .. } => Family::Pause,
             Fault::Interleave { .. } => Family::Interleave,
             Fault::Skew { .. } => Family::Skew,
@@ -49,6 +52,11 @@ impl Fault {
         }
     }
 
+    /// Returns whether an operator performs the step, and therefore waits until the previous operation is complete.
+    pub fn is_operation(&self) -> bool {
+        matches!(self, Fault::Stop { .. } | Fault::Replace { .. } | Fault::Restore { .. } | Fault::Leave { .. })
+    }
+
     /// Returns the class of the fault.
     pub fn class(&self) -> FaultClass {
         match self {
@@ -60,7 +68,9 @@ impl Fault {
             Fault::Slow { .. } => FaultClass::Latency,
             Fault::Weather { .. } | Fault::Throttle { .. } => FaultClass::Messages,
             Fault::Crash { .. } | Fault::FlipBit { .. } => FaultClass::Kill,
-            Fault::PowerLoss { .. } | Fault::Amnesia { .. } => FaultClass::PowerOff,
+            Fault::PowerLoss { .. } | Fault::Amnesia { .. } | Fault::Replace { .. } => FaultClass::PowerOff,
+            Fault::Restore { .. } => FaultClass::Restore,
+            Fault::Leave { .. } => FaultClass::Membership,
             Fault::Pause { .. } => FaultClass::Pause,
             Fault::Interleave { .. } => FaultClass::ThreadOrder,
             Fault::Skew { .. } => FaultClass::Clock,

@@ -88,9 +88,26 @@ pub enum Fault {
         #[serde(default)]
         torn_permille: u16,
     },
-    /// Hosts are lost along with their disks. Empty machines replace them at the end of the step.
+    /// Hosts lose power and their disks. They restart at the end of the step, and nobody tells them of the loss.
     Amnesia {
+        /// The hosts that lose their disks.
+        hosts: Vec<Target>,
+    },
+    /// Hosts are lost along with their disks. At the end of the step, empty hosts start and are told that they are
+    /// replacements.
+    Replace {
         /// The hosts that are replaced.
+        hosts: Vec<Target>,
+    },
+    /// The disks of hosts are copied. At the end of the step, the hosts restart from the copies, and are told so.
+    Restore {
+        /// The hosts that are restored.
+        hosts: Vec<Target>,
+    },
+    /// Nodes are asked to leave the cluster, and keep running. They join again at the end of the step. If the step starts
+    /// at 0, the cluster is created without them.
+    Leave {
+        /// The nodes that leave.
         hosts: Vec<Target>,
     },
     /// Processes are paused, as with `SIGSTOP`. Messages sent to them are queued.
@@ -179,10 +196,10 @@ pub enum Fault {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         connection: Option<u32>,
     },
-    /// Real programs receive their stop signal, and are killed if they do not exit within a grace period. They restart
-    /// at the end of the step. The step is extended while a program is still shutting down.
+    /// Processes receive their stop signal, and are killed if they do not exit within a grace period. They restart at the
+    /// end of the step. The step is extended while a process is still shutting down.
     Stop {
-        /// The nodes whose programs are stopped.
+        /// The hosts whose processes are stopped.
         hosts: Vec<Target>,
         /// The grace period in milliseconds. `None` selects the service's own grace period.
         #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -13,6 +13,9 @@ macro_rules! hosts_of {
             | Fault::Crash { hosts }
             | Fault::PowerLoss { hosts, .. }
             | Fault::Amnesia { hosts }
+            | Fault::Replace { hosts }
+            | Fault::Restore { hosts }
+            | Fault::Leave { hosts }
             | Fault::Pause { hosts }
             | Fault::Interleave { hosts, .. }
             | Fault::Skew { hosts, .. }

@@ -11,6 +11,14 @@ use crate::{DiskFaultKind, Fault, MessageFault};
 pub struct FaultImpact {
     /// The time at which the step began, in milliseconds, or `None` if it never began.
     pub begun_ms: Option<u64>,
+    /// The time at which the step ended, in milliseconds, if the operator has moved its end.
+    pub ended_ms: Option<u64>,
+    /// The time at which the step's operation was complete, in milliseconds.
+    pub completed_ms: Option<u64>,
+    /// The time at which each Rust node exited after the step's stop signal, in milliseconds.
+    pub exited_ms: BTreeMap<String, u64>,
+    /// Whether the step never began, because an earlier operation lasted until the end of the main phase.
+    pub is_skipped: bool,
     /// The hosts that the step targeted. A leader target is resolved to a host name.
     pub hosts: Vec<String>,
     /// The number of times each effect occurred, keyed by a label such as `messages lost`.
@@ -25,6 +33,11 @@ impl FaultImpacts {
     /// Removes and returns all recorded impacts.
     pub fn take(&self) -> BTreeMap<u32, FaultImpact> {
         self.0.take()
+    }
+
+    /// Changes the impact of a step.
+    pub fn update(&self, step_id: u32, change: impl FnOnce(&mut FaultImpact)) {
+        change(self.0.borrow_mut().entry(step_id).or_default());
     }
 
     pub(super) fn record_start(&self, step_id: u32, now_ms: u64, hosts: Vec<String>) {

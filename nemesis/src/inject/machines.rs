@@ -86,6 +86,10 @@ pub trait Machines {
     fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64;
     /// Erases the host's disk. Returns the number of bytes lost.
     fn forgot(&mut self, host: &str) -> u64;
+    /// Copies the host's disk.
+    fn back_up(&mut self, _host: &str) {}
+    /// Replaces the host's disk with its last copy.
+    fn restore(&mut self, _host: &str) {}
     /// Flips one bit on the host's disk, at the position `at_permille` thousandths into its data. Returns `false` if
     /// the disk is empty.
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {

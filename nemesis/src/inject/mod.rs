@@ -13,6 +13,7 @@ mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::node::process::Process;
 use turmoil::Sim;
 
@@ -47,6 +48,16 @@ impl<M: Machines> Injector<M> {
     ) -> Injector<M> {
         let links = Links::new(base_latencies_ms);
         Injector { machines, cluster, links, state: FaultState::default(), impacts, extended_steps: BTreeSet::new() }
+    }
+
+    /// Returns the network conditions of all links.
+    pub fn link_conditions(&self) -> &LinkConditions {
+        self.machines.link_conditions()
+    }
+
+    /// Returns the record of the effects that the faults have had.
+    pub fn impacts(&self) -> &FaultImpacts {
+        &self.impacts
     }
 
     /// Replaces the base latency of a link. The extra latency of the active faults still applies.
@@ -90,11 +101,6 @@ impl<M: Machines> Injector<M> {
         hosts
     }
 
-    /// Returns `true` if [`Injector::resolve_targets`] has been called for `step`.
-    pub fn has_begun(&self, step: &Step) -> bool {
-        self.impacts.get(step.id).begun_ms.is_some()
-    }
-
     /// Returns the hosts that the targets of `step` were resolved to.
     pub fn resolved_targets(&self, step: &Step) -> Vec<String> {
         self.impacts.get(step.id).hosts
@@ -110,6 +116,9 @@ impl<M: Machines> Injector<M> {
             self.machines.begin_program_fault(step, &fault.hosts);
             return self.poll_program_faults(sim);
         }
+        if step.fault.class() == FaultClass::Restore {
+            fault.hosts.iter().for_each(|host| self.machines.back_up(host));
+        }
         self.stop_processes(sim, step, &previously_down_hosts);
         self.update_affected_links_and_hosts(sim, &fault);
     }
@@ -119,6 +128,9 @@ impl<M: Machines> Injector<M> {
         if step.fault.acts_on_program() {
             self.end_program_fault(sim, step);
         }
+        if step.fault.class() == FaultClass::Restore {
+            self.restore_disks(sim, step);
+        }
         let previously_down_hosts = self.state.down_hosts();
         let Some(active_fault) = self.state.faults.remove(&step.id) else { return };
         self.record_impact(&active_fault);
@@ -126,6 +138,20 @@ impl<M: Machines> Injector<M> {
         self.restart_recovered_hosts(sim, &previously_down_hosts);
         if active_fault.fault.class() == FaultClass::PowerOff {
             active_fault.hosts.iter().for_each(|host| self.update_kernel(sim, host));
+        }
+    }
+
+    /// Returns `true` if `step` has been activated and not healed.
+    pub fn is_active(&self, step: &Step) -> bool {
+        self.state.faults.contains_key(&step.id)
+    }
+
+    /// Kills the processes of a `restore` step, and gives their hosts the copied disks.
+    fn restore_disks(&mut self, sim: &mut Sim<'_>, step: &Step) {
+        for host in self.resolved_targets(step) {
+            self.take_down(sim, step.id, host.clone());
+            self.machines.restore(&host);
+            self.impacts.add_count(step.id, "disks restored", 1);
         }
     }
 
@@ -173,7 +199,7 @@ impl<M: Machines> Injector<M> {
                     let lost_bytes = self.machines.lost_power(&host, torn_permille);
                     self.impacts.add_count(step.id, "unsynced bytes lost", lost_bytes);
                 }
-                Fault::Amnesia { .. } => {
+                Fault::Amnesia { .. } | Fault::Replace { .. } => {
                     let lost_bytes = self.machines.forgot(&host);
                     self.impacts.add_count(step.id, "bytes lost", lost_bytes);
                 }

@@ -41,7 +41,7 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Kills the processes on `host`, and keeps them down while the step is active.
-    fn take_down(&mut self, sim: &mut Sim<'_>, step_id: u32, host: String) {
+    pub(super) fn take_down(&mut self, sim: &mut Sim<'_>, step_id: u32, host: String) {
         let mut down_hosts = self.state.down_hosts();
         if down_hosts.insert(host.clone()) {
             self.kill(sim, &host, false);

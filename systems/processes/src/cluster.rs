@@ -92,6 +92,7 @@ impl Cluster {
         set_name_resolution(&mut Cluster, node: NodeId, is_enabled: bool) = ();
         take_failed_lookup(&mut Cluster, node: NodeId) -> bool = false;
         set_address(&mut Cluster, node: NodeId, address: std::net::Ipv4Addr) = ();
+        save_disk(&Cluster, node: NodeId, max_bytes: u64) -> Result<Option<Vec<u8>>, Error> = Ok(None);
         restore_disk(&mut Cluster, node: NodeId, archive: &[u8]) -> Result<(), Error> = Ok(());
         sync_disk(&mut Cluster, node: NodeId) -> Result<(), Error> = Ok(());
         stall_file_operations(&mut Cluster, node: NodeId, is_enabled: bool) = ();

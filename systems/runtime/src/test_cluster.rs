@@ -15,6 +15,7 @@ use crate::net::message_log::Recorder;
 use crate::net::tcp::boot;
 use crate::node::clock::Clock;
 use crate::node::disk::SimulatedDisk;
+use crate::node::lifecycle::Lifecycle;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
 use crate::node::rng::labeled_rng;
@@ -45,6 +46,7 @@ pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
         clock: Clock::default(),
         net: Net::simulated(name.into(), Recorder::default(), LinkConditions::without_faults(1)),
         board: InvariantMonitor::default(),
+        lifecycle: Lifecycle::fixed(&name.into(), [name.into()]),
     }
 }
 
@@ -70,6 +72,7 @@ impl Cluster {
                 peers: node_names.iter().filter(|peer| *peer != name).cloned().collect(),
                 net: Net::simulated(name.clone(), Recorder::default(), cluster.links.clone()),
                 board: monitor.clone(),
+                lifecycle: Lifecycle::fixed(name, node_names.clone()),
                 ..standalone_node(name, &disk)
             };
             cluster.pause_gates.insert(name.to_string(), gate.clone());

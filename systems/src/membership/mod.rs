@@ -19,6 +19,7 @@ use tokio::sync::mpsc;
 
 use crate::net::call::CallError;
 use crate::net::peers::{Message, Peers};
+use crate::node::lifecycle::Lifecycle;
 use crate::node::spawn;
 use crate::sync::Mutex;
 
@@ -60,6 +61,8 @@ struct MembershipView {
     incarnation: u64,
     peers: BTreeMap<Arc<str>, PeerStatus>,
     event_sender: mpsc::UnboundedSender<MembershipEvent>,
+    /// The source of the member list, if the system follows one.
+    lifecycle: Option<Lifecycle>,
 }
 
 /// The failure detector's state for one peer.
@@ -79,9 +82,16 @@ impl Membership {
         seed_node: Arc<str>,
     ) -> (Membership, mpsc::UnboundedReceiver<MembershipEvent>) {
         let (event_sender, events) = mpsc::unbounded_channel();
-        let mut view = MembershipView { node_id, incarnation, peers: BTreeMap::new(), event_sender };
+        let mut view = MembershipView { node_id, incarnation, peers: BTreeMap::new(), event_sender, lifecycle: None };
         view.add_peers([seed_node]);
         (Membership(Arc::new(Mutex::new(view))), events)
+    }
+
+    /// Limits the heartbeats to the nodes on the operator's member list. A node that is not on the list sends none.
+    #[must_use]
+    pub fn among_members(self, lifecycle: Lifecycle) -> Membership {
+        self.0.lock().lifecycle = Some(lifecycle);
+        self
     }
 
     /// Sends heartbeats to every known node, including nodes that are discovered later. `send_heartbeat` must send one
@@ -93,6 +103,7 @@ impl Membership {
     {
         let mut monitored_peers = BTreeSet::new();
         loop {
+            self.0.lock().add_listed_peers();
             for peer in self.build_heartbeat().known {
                 if peer != self.0.lock().node_id && monitored_peers.insert(peer.clone()) {
                     spawn(self.clone().monitor_peer(peer, send_heartbeat.clone()));
@@ -108,9 +119,12 @@ impl Membership {
         Fut: Future<Output = Result<Heartbeat, CallError>>,
     {
         loop {
-            match send_heartbeat(peer.clone(), self.build_heartbeat()).await {
-                Ok(response) => self.0.lock().record_response(&peer, response),
-                Err(_) => self.0.lock().record_missed_heartbeat(&peer),
+            let is_listed = self.0.lock().are_both_listed(&peer);
+            let response =
+                if is_listed { send_heartbeat(peer.clone(), self.build_heartbeat()).await.ok() } else { None };
+            match response {
+                Some(response) => self.0.lock().record_response(&peer, response),
+                None => self.0.lock().record_missed_heartbeat(&peer),
             }
             tokio::time::sleep(HEARTBEAT_INTERVAL).await;
         }
@@ -171,6 +185,18 @@ impl Membership {
 }
 
 impl MembershipView {
+    fn are_both_listed(&self, peer: &str) -> bool {
+        let list = self.lifecycle.as_ref().map(Lifecycle::members);
+        list.is_none_or(|list| list.involves(peer) && list.involves(&self.node_id))
+    }
+
+    /// Adds the members of a resized cluster, whose seed node may have left.
+    fn add_listed_peers(&mut self) {
+        if let Some(list) = self.lifecycle.as_ref().map(Lifecycle::members).filter(|list| list.number > 0) {
+            self.add_peers(list.members.iter().cloned());
+        }
+    }
+
     fn add_peers(&mut self, names: impl IntoIterator<Item = Arc<str>>) {
         for name in names {
             if name != self.node_id {

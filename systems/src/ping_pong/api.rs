@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use axum::Router;
 use axum::extract::{Extension, Path};
@@ -15,6 +16,7 @@ use super::message::{Reply, Request};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::Unavailable;
 use crate::net::json;
+use crate::operations::require_membership;
 use crate::routes::with_service;
 use crate::servers::run_to_completion;
 
@@ -41,6 +43,13 @@ pub(super) async fn outlive_client(request: axum::extract::Request, next: Next) 
 
 /// Counts a ping and responds with the new count.
 async fn ping(Extension(pinger): Extension<PingPongNode>) -> Response {
+    if let Err(refusal) = require_membership(&pinger.lifecycle) {
+        return refusal.into_response();
+    }
+    if pinger.is_catching_up.load(Ordering::Relaxed) {
+        return Unavailable::NoEffect("the producer does not know its count yet".into()).into_response();
+    }
+
     match pinger.ping().await {
         Ok(count) => count.to_string().into_response(),
         // The count may have reached the disk even though the disk reported an error.
@@ -56,9 +65,11 @@ async fn get_producer_count(Extension(pinger): Extension<PingPongNode>, Path(pro
     pinger.consumer.count(&producer).to_string()
 }
 
-/// Queries every consumer for its current total. The total is `null` for a consumer that does not respond.
+/// Queries the consumer of every member for its current total. The total is `null` for a consumer that does not respond.
 async fn get_all_totals(Extension(pinger): Extension<PingPongNode>) -> Response {
-    let requests = pinger.members.known_nodes().into_iter().map(|peer| fetch_total(pinger.clone(), peer));
+    let list = pinger.lifecycle.members();
+    let members = pinger.members.known_nodes().into_iter().filter(|node| list.involves(node));
+    let requests = members.map(|peer| fetch_total(pinger.clone(), peer));
     let totals: BTreeMap<Arc<str>, Option<u64>> = join_all(requests).await.into_iter().collect();
     json::response(&totals)
 }

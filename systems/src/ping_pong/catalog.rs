@@ -14,7 +14,7 @@ pub const PING_PONG: System = System {
     offers: &[Offer::Pings],
     redis: None,
     leads: false,
-    claims: claims::EVENTUAL,
+    claims: claims::RESIZABLE_EVENTUAL,
     story: SystemDescription {
         mechanism: "Each node has a producer and a consumer. The producer stores its ping count on disk and \
                     broadcasts the total. The consumer keeps the highest count from each producer, which makes it a \

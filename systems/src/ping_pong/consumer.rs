@@ -12,14 +12,15 @@ use crate::node::monitor::states::StateLog;
 use crate::sync::Mutex;
 
 /// Ping counts, keyed by producer.
-type Counts = BTreeMap<Arc<str>, u64>;
+pub(super) type Counts = BTreeMap<Arc<str>, u64>;
 
 /// One node's consumer. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Consumer {
     state: Arc<Mutex<State>>,
-    /// The journal for the counts, or `None` if the counts are not persisted.
-    journal: Option<Journal<Counts>>,
+    journal: Journal<Counts>,
+    /// Whether every count is persisted. Otherwise, only those from a handover are.
+    is_durable: bool,
     state_log: StateLog,
 }
 
@@ -38,11 +39,7 @@ impl Consumer {
         let counts: Counts = snapshots.pop().unwrap_or_default();
         journal.rewrite([&counts])?;
         let state = State { received_counts: counts.clone(), visible_counts: counts };
-        Ok(Consumer {
-            state: Arc::new(Mutex::new(state)),
-            journal: is_durable.then_some(journal),
-            state_log: StateLog::default(),
-        })
+        Ok(Consumer { state: Arc::new(Mutex::new(state)), journal, is_durable, state_log: StateLog::default() })
     }
 
     /// Reports the recovered counts and every later count to `state_log`.
@@ -53,7 +50,7 @@ impl Consumer {
         Consumer { state_log, ..self }
     }
 
-    /// Records a producer's count, syncing it to the journal (if any) before making it visible. Counts only grow, so a
+    /// Records a producer's count, syncing it to the journal of a durable consumer before making it visible. Counts only grow, so a
     /// lower count is stale and is ignored.
     pub(super) async fn record_count(&self, producer: &Arc<str>, count: u64) -> Result<(), DiskError> {
         self.record_count_in(Place::Memory, producer, count).await
@@ -67,9 +64,9 @@ impl Consumer {
         count: u64,
     ) -> Result<(), DiskError> {
         self.append_count(producer, count)?;
-        if let Some(journal) = &self.journal {
-            place = journal.last_write();
-            journal.sync().await?;
+        if self.is_durable {
+            place = self.journal.last_write();
+            self.journal.sync().await?;
         }
         if raise_count(&mut self.state.lock().visible_counts, producer, count) {
             self.state_log.in_place(place).record_value(producer, Some(count.to_string()));
@@ -77,12 +74,26 @@ impl Consumer {
         Ok(())
     }
 
+    /// Records the counts of another consumer, and makes them durable. Their producers may never return.
+    pub(super) async fn inherit(&self, counts: &Counts) -> Result<(), DiskError> {
+        for (producer, count) in counts {
+            self.record_count(producer, *count).await?;
+        }
+        let received_counts = self.state.lock().received_counts.clone();
+        self.journal.write(&received_counts).await
+    }
+
+    /// Returns the count of every producer.
+    pub(super) fn counts(&self) -> Counts {
+        self.state.lock().visible_counts.clone()
+    }
+
     fn append_count(&self, producer: &Arc<str>, count: u64) -> Result<(), DiskError> {
         let mut state = self.state.lock();
         let mut received_counts = state.received_counts.clone();
         if raise_count(&mut received_counts, producer, count) {
-            if let Some(journal) = &self.journal {
-                journal.append(&received_counts)?;
+            if self.is_durable {
+                self.journal.append(&received_counts)?;
             }
             state.received_counts = received_counts;
         }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::consumer::Counts;
 use crate::membership::Heartbeat;
 
 /// A request from one node to another.
@@ -15,6 +16,10 @@ pub(super) enum Request {
     AskCount,
     /// Queries the total of the receiver's consumer.
     AskTotal,
+    /// Queries the receiver's count of every producer.
+    AskAllCounts,
+    /// Gives the receiver the counts of a node that leaves, which it must keep on its disk.
+    HandOver(Counts),
 }
 
 /// The response to a [`Request`].
@@ -28,4 +33,6 @@ pub(super) enum Reply {
     Refused,
     /// The requested ping count or total.
     Number(u64),
+    /// The count of every producer.
+    AllCounts(Counts),
 }

@@ -3,7 +3,7 @@
 //!
 //! A *producer* sends absolute counts, so a lost, duplicated or late message is harmless once a later message arrives.
 //! A *consumer* keeps the highest count from each producer. Counts are sent again when a node comes up, and a starting
-//! consumer queries every producer. Counts are never relayed. Source: the first part of a training course on
+//! consumer queries every producer. Only a `handover` relays counts. Source: the first part of a training course on
 //! distributed Elixir. Together, the counts form a grow-only counter (Shapiro et al. 2011).
 //!
 //! | Module | Purpose |
@@ -11,17 +11,20 @@
 //! | [`api`], [`client`](netsplit_runtime::clients::ping_pong) | The HTTP API and its client |
 //! | `producer`, `consumer` | The two components of a node |
 //! | `message` | The requests between nodes, and their replies |
+//! | `handover` | Catching up after a join or a new disk, and handing over before leaving |
 //! | `variant` | The settings of the variants, and the start of a node |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 
 pub mod api;
 mod catalog;
 mod consumer;
+mod handover;
 mod message;
 mod producer;
 mod variant;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use netsplit_runtime::sometimes;
 use tokio::sync::mpsc;
@@ -29,6 +32,7 @@ use tokio::sync::mpsc;
 use crate::membership::{HEARTBEAT_TIMEOUT, Membership, MembershipEvent};
 use crate::net::peers::Peers;
 use crate::node::disk::DiskError;
+use crate::node::lifecycle::Lifecycle;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::spawn;
 pub(crate) use catalog::PING_PONG_VOLATILE_FLAW;
@@ -48,6 +52,9 @@ struct PingPongNode {
     members: Membership,
     peers: Peers<Request, Reply>,
     monitor: InvariantMonitor,
+    lifecycle: Lifecycle,
+    /// Whether the node has a new disk, and does not know its own count yet.
+    is_catching_up: Arc<AtomicBool>,
 }
 
 /// The invariant monitor's label for the ping count, which a producer must keep across restarts.
@@ -85,6 +92,8 @@ impl PingPongNode {
             }
             Request::AskCount => Reply::Number(self.producer.count()),
             Request::AskTotal => Reply::Number(self.consumer.total()),
+            Request::AskAllCounts => Reply::AllCounts(self.consumer.counts()),
+            Request::HandOver(counts) => self.consumer.inherit(&counts).await.map_or(Reply::Refused, |()| Reply::Noted),
         }
     }
 

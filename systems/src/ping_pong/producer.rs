@@ -65,6 +65,28 @@ impl Producer {
         Ok(new_count)
     }
 
+    /// Continues from `count`, which an earlier disk of this node had reached, unless the producer is further.
+    pub(super) async fn resume_from(&self, count: u64) -> Result<(), DiskError> {
+        let count = {
+            let mut state = self.lock_state();
+            state.appended_count = state.appended_count.max(count);
+            state.appended_count
+        };
+        if let Some(journal) = &self.journal {
+            journal.write(&count).await?;
+        }
+
+        let mut state = self.lock_state();
+        state.published_count = state.published_count.max(count);
+        Ok(())
+    }
+
+    /// Returns whether a ping is being counted.
+    pub(super) fn is_busy(&self) -> bool {
+        let state = self.lock_state();
+        state.published_count < state.appended_count
+    }
+
     /// Increments the count and appends it to the journal without syncing.
     fn append_ping(&self) -> Result<u64, DiskError> {
         let mut state = self.lock_state();

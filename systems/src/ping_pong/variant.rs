@@ -1,5 +1,8 @@
 //! The settings in which the variants of `ping-pong` differ, and the start of a node.
 
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
 use axum::middleware::from_fn;
 use rand::RngExt;
 
@@ -9,6 +12,7 @@ use super::producer::Producer;
 use super::{PING_COUNT_LABEL, PingPongNode, api};
 use crate::membership::Membership;
 use crate::net::peers::Peers;
+use crate::node::lifecycle::StartReason;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 
@@ -21,8 +25,9 @@ pub(super) struct Durability {
 
 pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
     Box::pin(async move {
-        let seed_node = node.all_nodes().swap_remove(0);
+        let seed_node = node.lifecycle.founders().members.first().expect("a cluster has a member").clone();
         let (members, events) = Membership::new(node.id.clone(), node.rng.random(), seed_node);
+        let members = members.among_members(node.lifecycle.clone());
         let pinger = PingPongNode {
             node_id: node.id.clone(),
             producer: Producer::open(&node.disk, durability.persist_producer)?,
@@ -30,6 +35,8 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
             members,
             peers: Peers::new(&node),
             monitor: node.board.clone(),
+            lifecycle: node.lifecycle.clone(),
+            is_catching_up: Arc::default(),
         };
 
         node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
@@ -40,7 +47,24 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
         spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
         spawn(pinger.clone().handle_membership_events(events));
 
+        take_part_in_operations(&pinger);
+
         let router = api::router(pinger.clone()).layer(from_fn(api::outlive_client));
         serve(&node, router, async move |from, request| pinger.handle_request(from, request).await).await
     })
+}
+
+fn take_part_in_operations(pinger: &PingPongNode) {
+    let lifecycle = &pinger.lifecycle;
+    if lifecycle.start_reason() != StartReason::Ordinary {
+        let pinger = pinger.clone();
+        pinger.is_catching_up.store(true, Ordering::Relaxed);
+        lifecycle.ready_after(async move {
+            pinger.catch_up(&pinger.lifecycle.members()).await;
+            pinger.is_catching_up.store(false, Ordering::Relaxed);
+        });
+    }
+
+    let pinger = pinger.clone();
+    lifecycle.on_members(async move |list| pinger.follow_members(list).await);
 }

@@ -1,6 +1,6 @@
 //! Buggy variants of Raft. Each variant disables one safety rule but still claims linearizability.
 
-use super::{RAFT, SafetyRule, SafetyRules, node};
+use super::{RAFT, SafetyRule, SafetyRules, startup};
 use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
@@ -26,7 +26,7 @@ pub const RAFT_STALE_READ: System = System {
             "One round trip per batch of reads, and no reads on the minority side of a partition.",
         )],
     },
-    start: |node| node::start(node, SafetyRules::without(SafetyRule::ReadFromLeader)),
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::ReadFromLeader)),
     ..WEAKENED
 };
 
@@ -34,7 +34,7 @@ pub(crate) const RAFT_STALE_READ_FLAW: Flaw = Flaw::trade_off(
     &RAFT_STALE_READ,
     "raft",
     "every node serves reads from its local state without asking the leader",
-    source_file!("raft/node.rs"),
+    source_file!("raft/startup.rs"),
     &[Trigger::new("register", "none", bugs::STALE_READS)],
 );
 
@@ -53,7 +53,7 @@ pub const RAFT_NO_FSYNC: System = System {
             "One fsync before every vote and every acknowledgment.",
         )],
     },
-    start: |node| node::start(node, SafetyRules::without(SafetyRule::SyncBeforeSend)),
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::SyncBeforeSend)),
     ..WEAKENED
 };
 
@@ -79,7 +79,7 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
             "One round trip to a majority before every response.",
         )],
     },
-    start: |node| node::start(node, SafetyRules::without(SafetyRule::CommitBeforeReply)),
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::CommitBeforeReply)),
     ..WEAKENED
 };
 
@@ -109,7 +109,7 @@ pub const RAFT_MINORITY_COMMIT: System = System {
             "Each commit waits for one more follower.",
         )],
     },
-    start: |node| node::start(node, SafetyRules::without(SafetyRule::MajorityCommits)),
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::MajorityCommits)),
     ..WEAKENED
 };
 
@@ -137,7 +137,7 @@ pub const RAFT_ANY_LEADER: System = System {
             "Each vote request carries the candidate's last log index and term.",
         )],
     },
-    start: |node| node::start(node, SafetyRules::without(SafetyRule::CompareLogs)),
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::CompareLogs)),
     ..WEAKENED
 };
 
@@ -165,7 +165,7 @@ pub const RAFT_REPEATS: System = System {
             "The replicated state must include the results of all commands that may still be retried.",
         )],
     },
-    start: |node| node::start(node, SafetyRules::without(SafetyRule::DeduplicateCommands)),
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::DeduplicateCommands)),
     ..WEAKENED
 };
 
@@ -173,6 +173,63 @@ pub(crate) const RAFT_REPEATS_FLAW: Flaw = Flaw::bug(
     &RAFT_REPEATS,
     "raft",
     "the state machine does not check for duplicates",
-    source_file!("raft/node.rs"),
+    source_file!("raft/startup.rs"),
     &[Trigger::new("counter", "duplication", bugs::OVERCOUNTS)],
+);
+
+/// A buggy variant in which an empty node counts toward a majority.
+pub const RAFT_EMPTY_VOTES: System = System {
+    name: "raft-empty-votes",
+    about: "`raft`, but a replacement votes in the name of its predecessor",
+    gives_up: "durability: an empty node can help to elect a leader that lacks committed entries",
+    source: "tigerbeetle/tigerbeetle#2767",
+    claims: claims::WEAKENED_BY_REPLACE,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that a replacement is a voter from its start, although it has neither the \
+                    log nor the votes of its predecessor.",
+        failures: &[fixed_in(
+            "raft",
+            &["forgotten-vote", "two-votes-in-one-term", "lost", "stale-read", "non-linearizable"],
+            "Treat a new disk as a new member, which must catch up before its vote counts.",
+            "Two changes of the voters for each replacement.",
+        )],
+    },
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::LearnBeforeVoting)),
+    ..RAFT
+};
+
+pub(crate) const RAFT_EMPTY_VOTES_FLAW: Flaw = Flaw::bug(
+    &RAFT_EMPTY_VOTES,
+    "raft",
+    "a replacement keeps the vote of its predecessor, whose log it does not have",
+    source_file!("raft/startup.rs"),
+    &[Trigger::new("register", "replace", &["forgotten-vote", "committed-entry-removed"])],
+);
+
+/// A buggy variant in which two leaders can commit competing changes of the voters.
+pub const RAFT_EARLY_CHANGE: System = System {
+    name: "raft-early-change",
+    about: "`raft`, but a new leader changes the voters before it has committed an entry",
+    gives_up: "durability: two competing changes can have majorities that share no node",
+    source: "Ongaro 2015, \"bug in single-server membership changes\" (raft-dev)",
+    claims: claims::WEAKENED_BY_RESIZE,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that a leader appends a change of the voters as soon as it is elected.",
+        failures: &[fixed_in(
+            "raft",
+            &["early-change-of-voters", "lost", "stale-read", "non-linearizable"],
+            "Change the voters only after an entry of the leader's own term is committed.",
+            "One round trip before the first change of each term.",
+        )],
+    },
+    start: |node| startup::start(node, SafetyRules::without(SafetyRule::CommitBeforeChange)),
+    ..RAFT
+};
+
+pub(crate) const RAFT_EARLY_CHANGE_FLAW: Flaw = Flaw::bug(
+    &RAFT_EARLY_CHANGE,
+    "raft",
+    "a leader changes the voters before it has committed an entry in its term",
+    source_file!("raft/reconfiguration.rs"),
+    &[Trigger::new("register", "resize", &["early-change-of-voters"])],
 );

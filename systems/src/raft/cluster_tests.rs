@@ -12,7 +12,7 @@ use netsplit_runtime::system::parameters::{Parameters, Value};
 
 use super::durable::Record;
 use super::snapshot::SNAPSHOT_INTERVAL;
-use super::{SafetyRule, SafetyRules, node};
+use super::{SafetyRule, SafetyRules, startup};
 use crate::net::Net;
 use crate::net::conditions::Conditions;
 use crate::net::http::Client;
@@ -28,7 +28,7 @@ const FIRST_URL: &str = "https://example.com/1";
 const SECOND_URL: &str = "https://example.com/2";
 
 fn start_cluster(size: usize, rules: SafetyRules) -> Cluster {
-    Cluster::start_node(size, move |node| node::start(node, rules))
+    Cluster::start_node(size, move |node| startup::start(node, rules))
 }
 
 /// Waits long enough for an election, and then creates a client.
@@ -178,7 +178,7 @@ fn write_acknowledged_before_sync_is_lost_in_a_power_loss() {
 fn a_node_with_a_damaged_journal_does_not_start() {
     let disk = SimulatedDisk::default();
     disk.disk().append("raft", &[1; 64]).unwrap();
-    let result = node::start(standalone_node("n1", &disk), SafetyRules::ALL)
+    let result = startup::start(standalone_node("n1", &disk), SafetyRules::ALL)
         .now_or_never()
         .expect("startup should fail without waiting");
     assert!(result.expect_err("the journal is damaged").to_string().contains("damaged"));
@@ -196,7 +196,7 @@ fn lease_read_after_failover(jump_ms: i64) -> Option<String> {
     let shared_clock = leader_clock.clone();
     let mut cluster = Cluster::start_node(3, move |node| {
         let clock = if node.id == node_id(1) { shared_clock.clone() } else { Clock::default() };
-        node::start(Node { parameters: LEASE, clock, ..node }, SafetyRules::ALL)
+        startup::start(Node { parameters: LEASE, clock, ..node }, SafetyRules::ALL)
     });
     cluster.run_client(|net| async move {
         let mut http = client_after_election(net).await;

@@ -17,11 +17,13 @@ use serde::{Deserialize, Serialize};
 
 use super::SafetyRules;
 use super::durable::{Ballot, PersistentState, Record};
+use super::election::Campaign;
 use super::log::{Entry, Log, LogPosition};
 use super::parameters::ReadKind;
 use super::replication::{LeaderState, MAX_ENTRIES};
 use super::snapshot::Snapshot;
-use crate::node::majority;
+use super::voters::Voters;
+use crate::node::lifecycle::{Member, MemberList};
 
 /// The minimum election timeout. The actual timeout is random and less than twice as long.
 #[derive(Clone, Copy, Debug)]
@@ -52,12 +54,21 @@ impl ElectionTimeout {
 /// A Raft request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C> {
-    /// A candidate requests a vote in `term`. If `trial` is set, the request is only a pre-vote.
-    Vote { term: u64, last: LogPosition, trial: bool },
+    /// A candidate requests a vote in `term`. If `trial` is set, the request is only a pre-vote. If `transfer` is set,
+    /// the previous leader has asked for the election.
+    Vote {
+        term: u64,
+        last: LogPosition,
+        trial: bool,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        transfer: bool,
+    },
     /// The leader of `term` sends the entries that follow `previous`, and its commit index.
     Append { term: u64, round: u64, previous: LogPosition, entries: Vec<Arc<Entry<C>>>, commit: u64 },
     /// The leader of `term` sends its snapshot, because it has compacted entries that the follower lacks.
     InstallSnapshot { term: u64, round: u64, snapshot: Arc<Snapshot> },
+    /// The leader of `term` has stepped down, and asks the receiver to start an election (`TimeoutNow`).
+    TakeOver { term: u64 },
 }
 
 /// The response to a [`Request`]. `term` is the responder's current term.
@@ -69,6 +80,8 @@ pub(super) enum Reply {
     Appended { term: u64, round: u64, matched: u64 },
     /// The follower lacks the entry that precedes the sent entries. The logs may match up to index `hint`.
     Missing { term: u64, round: u64, hint: u64 },
+    /// The response to [`Request::TakeOver`].
+    TakingOver { term: u64 },
 }
 
 /// A node's current role in Raft.
@@ -97,8 +110,13 @@ impl<C> Default for Effects<C> {
 /// The Raft state of one node.
 #[derive(Debug)]
 pub(super) struct Raft<C> {
-    pub(super) node_id: Arc<str>,
-    pub(super) peers: Vec<Arc<str>>,
+    pub(super) member: Member,
+    /// The configuration until the log has another.
+    pub(super) founders: Arc<Voters>,
+    /// The members that the operator wants.
+    pub(super) member_list: Arc<MemberList>,
+    /// Whether the node has had the stop signal.
+    pub(super) is_stopping: bool,
     pub(super) ballot: Ballot,
     pub(super) log: Log<C>,
     /// The highest log index that is known to be committed.
@@ -129,15 +147,17 @@ pub(super) struct Raft<C> {
 impl<C> Raft<C> {
     /// Creates a follower from the state that was recovered from disk.
     pub(super) fn start(
-        node_id: Arc<str>,
-        peers: Vec<Arc<str>>,
+        member: Member,
+        founders: &MemberList,
         rng: ChaCha8Rng,
         recovered_state: PersistentState<C>,
         election_timeout: ElectionTimeout,
     ) -> Raft<C> {
         let mut raft = Raft {
-            node_id,
-            peers,
+            member,
+            founders: Arc::new(Voters::of_founders(&founders.members)),
+            member_list: Arc::new(founders.clone()),
+            is_stopping: false,
             ballot: recovered_state.ballot,
             durable_index: recovered_state.log.last_position().index,
             commit_index: recovered_state.log.compacted_index(),
@@ -192,12 +212,17 @@ impl<C> Raft<C> {
     /// election timeout has expired.
     pub(super) fn tick(&mut self, now: Duration) {
         self.now = now;
-        match &self.role {
-            Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority(), self.election_timeout) => {
+        if self.is_leader() {
+            if self.has_lost_quorum() {
                 self.step_down();
             }
-            Role::Follower | Role::Candidate { .. } if now >= self.election_deadline => self.start_election(true),
-            _ => {}
+        } else if now >= self.election_deadline {
+            if self.may_campaign() {
+                self.start_election(Campaign::PreVote);
+            } else {
+                self.step_down();
+                self.reset_election_timer();
+            }
         }
     }
 
@@ -207,23 +232,29 @@ impl<C> Raft<C> {
         C: PartialEq,
     {
         match request {
-            Request::Vote { term, last, trial: is_pre_vote } => self.handle_vote_request(from, term, last, is_pre_vote),
+            Request::Vote { term, last, trial, transfer } => {
+                self.handle_vote_request(from, term, last, Campaign::of_request(trial, transfer))
+            }
             Request::Append { term, round, previous, entries, commit } => {
                 self.handle_append_request(from, term, round, previous, entries, commit)
             }
             Request::InstallSnapshot { term, round, snapshot } => self.handle_snapshot(from, term, round, snapshot),
+            Request::TakeOver { term } => self.handle_take_over(term),
         }
     }
 
     /// Handles another node's reply to an earlier request.
-    pub(super) fn handle_reply(&mut self, from: &Arc<str>, reply: &Reply) {
-        let (Reply::Vote { term, .. } | Reply::Appended { term, .. } | Reply::Missing { term, .. }) = *reply;
+    pub(super) fn handle_reply(&mut self, from: &Member, reply: &Reply) {
+        let (Reply::Vote { term, .. }
+        | Reply::Appended { term, .. }
+        | Reply::Missing { term, .. }
+        | Reply::TakingOver { term }) = *reply;
         self.observe_term(term);
         match *reply {
             Reply::Vote { asked: requested_term, trial: is_pre_vote, granted: true, .. } => {
                 self.handle_vote_granted(from, requested_term, is_pre_vote);
             }
-            Reply::Vote { .. } => {}
+            Reply::Vote { .. } | Reply::TakingOver { .. } => {}
             Reply::Appended { round, matched, .. } => self.handle_append_reply(from, term, round, Ok(matched)),
             Reply::Missing { round, hint, .. } => self.handle_append_reply(from, term, round, Err(hint)),
         }
@@ -241,9 +272,9 @@ impl<C> Raft<C> {
         self.advance_commit_index();
     }
 
-    /// Returns the size of the smallest majority of the cluster.
+    /// Returns the size of the smallest majority of the voters.
     pub(super) fn majority(&self) -> usize {
-        majority(self.peers.len() + 1)
+        self.voters().majority()
     }
 
     /// Becomes a follower in `term` if that term is later than the current term (section 5.1).

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::snapshot::Snapshot;
+use super::voters::Voters;
 
 /// The term and index of a log entry. Positions compare by term first, so the log with the greater last position is
 /// more up to date (section 5.4.1).
@@ -15,11 +16,13 @@ pub(super) struct LogPosition {
     pub(super) index: u64,
 }
 
-/// A log entry. Its command is `None` for the no-op entry with which a leader starts its term.
+/// A log entry, which has a command or a configuration. A leader starts its term with an entry that has neither.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry<C> {
     pub(super) term: u64,
     pub(super) command: Option<C>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) voters: Option<Arc<Voters>>,
 }
 
 /// A snapshot and the entries after it. Indexes start at 1.
@@ -27,6 +30,8 @@ pub(super) struct Entry<C> {
 pub(super) struct Log<C> {
     snapshot: Arc<Snapshot>,
     entries: Vec<Arc<Entry<C>>>,
+    /// The configurations in `entries`, with their indexes.
+    changes: Vec<(u64, Arc<Voters>)>,
 }
 
 impl<C> Default for Log<C> {
@@ -37,7 +42,7 @@ impl<C> Default for Log<C> {
 
 impl<C> From<Arc<Snapshot>> for Log<C> {
     fn from(snapshot: Arc<Snapshot>) -> Log<C> {
-        Log { snapshot, entries: Vec::new() }
+        Log { snapshot, entries: Vec::new(), changes: Vec::new() }
     }
 }
 
@@ -85,7 +90,20 @@ impl<C> Log<C> {
     /// at most one past the end.
     pub(super) fn truncate_and_append(&mut self, index: u64, entry: Arc<Entry<C>>) {
         self.entries.truncate(self.offset_of(index).expect("the entry is after the snapshot"));
+        self.changes.retain(|(change_index, _)| *change_index < index);
+        self.changes.extend(entry.voters.clone().map(|voters| (index, voters)));
         self.entries.push(entry);
+    }
+
+    /// Returns the last configuration up to `index`, which must not be before the snapshot's last entry.
+    pub(super) fn voters_at(&self, index: u64) -> Option<&Arc<Voters>> {
+        let change = self.changes.iter().rfind(|(change_index, _)| *change_index <= index);
+        change.map(|(_, voters)| voters).or(self.snapshot.voters.as_ref())
+    }
+
+    /// Returns the index of the last configuration after the snapshot, or 0.
+    pub(super) fn last_change_index(&self) -> u64 {
+        self.changes.last().map_or(0, |(index, _)| *index)
     }
 
     /// Replaces the entries up to `last_index` with a snapshot of `state`.
@@ -98,8 +116,10 @@ impl<C> Log<C> {
             term_ends.push(LogPosition { term: entry.term, index });
         }
 
+        let voters = self.voters_at(last_index).cloned();
         self.entries.drain(..count);
-        self.snapshot = Arc::new(Snapshot { term_ends, state });
+        self.changes.retain(|(index, _)| *index > last_index);
+        self.snapshot = Arc::new(Snapshot { term_ends, state, voters });
     }
 
     fn offset_of(&self, index: u64) -> Option<usize> {
@@ -125,7 +145,7 @@ mod tests {
     fn log_with_terms(terms: &[u64]) -> Log<()> {
         let mut log = Log::default();
         for (offset, term) in terms.iter().enumerate() {
-            log.truncate_and_append(offset as u64 + 1, Arc::new(Entry { term: *term, command: None }));
+            log.truncate_and_append(offset as u64 + 1, Arc::new(Entry { term: *term, command: None, voters: None }));
         }
         log
     }
@@ -139,7 +159,7 @@ mod tests {
     #[test]
     fn overwriting_an_entry_removes_all_later_entries() {
         let mut log = log_with_terms(&[1, 1, 1]);
-        log.truncate_and_append(2, Arc::new(Entry { term: 4, command: None }));
+        log.truncate_and_append(2, Arc::new(Entry { term: 4, command: None, voters: None }));
         assert_eq!(log.last_position(), LogPosition { term: 4, index: 2 });
     }
 

@@ -7,17 +7,18 @@
 //! | `replication` | Log replication and reads | Sections 5.3, 5.4.2, 8 |
 //! | `snapshot` | Log compaction | Section 7 |
 //! | `lease` | Reads without a round trip | Dissertation, section 6.4.1 |
+//! | `voters`, `reconfiguration` | Changes of the members, and handovers | Dissertation, chapter 4 and section 3.10 |
 //! | `consensus` | One node's state machine, without I/O | Figure 2 |
 //! | `durable` | The state that survives a crash | Figure 2 |
 //! | `super::state_machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
-//! | `node` | The event loop, with networking, journal and timers | |
+//! | `node`, `startup` | The event loop, with networking, journal and timers | |
+//! | `operations` | The node's part in deploys, replacements, restores and resizes | |
 //! | `service` | Forwards client requests from any node to the leader | Section 8 |
 //! | `causes` | Tells reports which message and operation led to each change | |
 //! | `parameters` | The election timeout and the kind of read | Dissertation, section 6.4 |
 //! | [`buggy`] | Buggy variants | |
 //!
 //! Source: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014.
-//! Membership changes are not implemented.
 
 pub mod buggy;
 mod causes;
@@ -29,7 +30,9 @@ mod election;
 mod lease;
 mod log;
 mod node;
+mod operations;
 pub(crate) mod parameters;
+mod reconfiguration;
 mod replication;
 #[cfg(test)]
 mod rule_tests;
@@ -37,6 +40,8 @@ mod rule_tests;
 mod safety_tests;
 mod service;
 mod snapshot;
+mod startup;
+mod voters;
 
 use axum::Router;
 
@@ -61,6 +66,10 @@ enum SafetyRule {
     CompareLogs,
     /// A command that appears twice in the log takes effect only once.
     DeduplicateCommands,
+    /// A node with a new disk is a new member, which has no vote until it has caught up.
+    LearnBeforeVoting,
+    /// A leader changes the voters only after it has committed an entry in its own term.
+    CommitBeforeChange,
 }
 
 /// The safety rules that a node follows. At most one rule is disabled.
@@ -86,7 +95,7 @@ pub(crate) use service::RaftLinks;
 /// Starts a Raft node for another system that stores its state as replicated links. `build_router` builds the HTTP
 /// router for that system's clients.
 pub(crate) fn start(node: Node, build_router: fn(RaftLinks) -> Router) -> NodeFuture {
-    node::start_serving(node, SafetyRules::ALL, build_router)
+    startup::start_serving(node, SafetyRules::ALL, build_router)
 }
 
 /// The correct implementation. It is linearizable, and available on any side of a partition that has a majority.
@@ -98,12 +107,12 @@ pub const RAFT: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: true,
-    claims: claims::LINEARIZABLE,
+    claims: claims::ALWAYS_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "The nodes elect one leader per term. The leader appends each command to its log and replicates \
                     the log to the followers. A command is committed once a majority has it on disk. The leader then \
                     applies the command and responds. By default, a read of a link also goes through the log.",
         failures: &[],
     },
-    start: |node| node::start(node, SafetyRules::ALL),
+    start: |node| startup::start(node, SafetyRules::ALL),
 };

@@ -7,34 +7,27 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
-use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes::Parents;
-use netsplit_runtime::{sometimes, threshold};
+use netsplit_runtime::sometimes;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
+use super::SafetyRule;
 use super::causes::BatchCauses;
 use super::consensus::{self, Raft};
-use super::durable::{PersistentState, Record};
+use super::durable::Record;
 use super::log::Entry;
-use super::parameters::{self, ReadKind};
-use super::replication::MAX_ENTRIES;
-use super::service::{RaftLinks, Service};
-use super::snapshot::SNAPSHOT_INTERVAL;
-use super::{SafetyRule, SafetyRules};
+use super::operations::ClusterStatus;
 use crate::annotations::Role;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::clock::Clock;
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
+use crate::node::lifecycle::{Member, MemberList};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
-use crate::node::watched::WatchedValue;
-use crate::node::{Node, NodeFuture, spawn};
-use crate::shortener::api;
+use crate::node::spawn;
 use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
 use crate::sync::Mutex;
 
@@ -67,8 +60,10 @@ pub(super) enum ClientRequest {
 /// The response to a [`Request`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Reply {
-    /// A Raft protocol reply.
+    /// A Raft protocol reply from a node's first disk.
     Consensus(consensus::Reply),
+    /// A Raft protocol reply from the later disk with this number.
+    FromNewDisk(u64, consensus::Reply),
     /// The result of a client request.
     Outcome(Outcome),
     /// The node is not the leader, or has lost its leadership. The command may still be in a log and commit later.
@@ -82,103 +77,18 @@ pub(super) enum Reply {
 pub(super) enum Event {
     /// A request from a peer, or from this node on behalf of a client.
     RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>),
-    /// A peer's reply to a consensus request, or `None` if the peer did not reply.
-    PeerReplied(Arc<str>, Option<consensus::Reply>),
+    /// A peer's reply to a consensus request.
+    PeerReplied(Member, consensus::Reply),
+    /// A peer did not reply to a consensus request.
+    PeerFailed(Arc<str>),
+    /// The operator's member list.
+    MemberList(Arc<MemberList>),
+    /// The node has had the stop signal.
+    Stopping,
 }
 
 /// The sending half of the event loop's queue. Each event comes with the parents of its sender.
 pub(super) type EventSender = mpsc::UnboundedSender<(Event, Parents)>;
-
-/// Starts a link shortener node that follows `rules`.
-pub(super) fn start(node: Node, rules: SafetyRules) -> NodeFuture {
-    start_serving(node, rules, api::router)
-}
-
-/// Starts a Raft node that serves clients with the router from `build_router`. Startup fails if the journal is
-/// corrupted.
-pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(RaftLinks) -> Router) -> NodeFuture {
-    Box::pin(async move {
-        let (journal, records) = Journal::<Record<Proposal>>::open(&node.disk, "raft")?;
-        let mut recovered_state = PersistentState::default();
-        recovered_state.extend(records);
-        sometimes!(recovered_state.log.compacted_index() > 0, "a node restarts from a snapshot");
-        let is_first_start = recovered_state.last_incarnation == 0;
-        let incarnation = node.next_incarnation(recovered_state.last_incarnation);
-        journal.write(&Record::Incarnation(incarnation)).await?;
-        node.board.begin_incarnation(&node.id, "raft", incarnation);
-
-        let (event_sender, event_receiver) = mpsc::unbounded_channel();
-        let leader = WatchedValue::new(None);
-        // Deliberate bug in `raft-repeats`.
-        let state_machine = if rules.is_enabled(SafetyRule::DeduplicateCommands) {
-            StateMachine::default()
-        } else {
-            StateMachine::without_deduplication()
-        };
-        let state_machine = Arc::new(Mutex::new(state_machine));
-        let peers = Peers::new(&node);
-        let service = Service::new(&node, incarnation, peers.clone(), event_sender.clone(), leader.clone());
-        // Trade-off in `raft-stale-read`.
-        let read_kind = if rules.is_enabled(SafetyRule::ReadFromLeader) {
-            ReadKind::new(node.parameters)
-        } else {
-            ReadKind::BeforeLog
-        };
-        let links = RaftLinks { service, read_kind, local_state: state_machine.clone() };
-        node.board.check_recovered_vote(&node.id, recovered_state.ballot.term, recovered_state.ballot.vote.as_ref());
-        let mut raft = Raft::start(
-            node.id.clone(),
-            node.peers.clone(),
-            node.rng.clone(),
-            recovered_state,
-            parameters::election_timeout(&node),
-        )
-        .with_reads(read_kind);
-        if is_first_start && parameters::yields_first_election(&node) {
-            raft.election_deadline += 2 * raft.election_timeout.minimum();
-        }
-        node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
-        let state_log = node.state_log();
-        let causes = BatchCauses::new(node.net.item_operations());
-        for (index, entry) in state_log.while_recording(raft.log.entries()) {
-            let parents = causes.for_entry(Parents::of_start(), entry);
-            parents.in_scope(|| report_entry(&state_log.in_place(Place::Recovered), index, entry));
-        }
-        let replica = Replica {
-            raft: Raft {
-                rules,
-                max_entries: threshold!(&node, "append-entries", usual = MAX_ENTRIES, small = 3),
-                ..raft
-            },
-            clock: node.clock.clone(),
-            journal: journal.clone(),
-            peers,
-            event_sender: event_sender.clone(),
-            leader,
-            monitor: node.board.clone(),
-            state_log,
-            reported_role: None,
-            incarnation,
-            applied_index: 0,
-            snapshot_interval: threshold!(&node, "snapshot-entries", usual = SNAPSHOT_INTERVAL, small = 5) as u64,
-            max_batch_events: threshold!(&node, "batch-events", usual = 256, small = 8),
-            state_machine,
-            pending_requests: PendingRequests::default(),
-            speculative_state: None,
-            causes,
-        };
-        if !rules.is_enabled(SafetyRule::SyncBeforeSend) {
-            spawn(sync_periodically(journal));
-        }
-        let handler = move |from, request| submit_request(event_sender.clone(), from, request);
-        tokio::select! {
-            biased;
-            result = replica.run(event_receiver) => Ok(result?),
-            result = peers::serve(&node, handler) => result,
-            result = http::serve(&node.net, build_router(links)) => result,
-        }
-    })
-}
 
 /// Submits a request to the event loop and waits for the reply. Returns `Reply::NotLeader` if the loop drops the
 /// request.
@@ -189,19 +99,10 @@ pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, re
     reply_receiver.await.unwrap_or(Reply::NotLeader)
 }
 
-fn report_entry(state_log: &StateLog, index: u64, entry: &Entry<Proposal>) {
+pub(super) fn report_entry(state_log: &StateLog, index: u64, entry: &Entry<Proposal>) {
     let command = entry.command.as_ref().map(|proposal| &proposal.command);
     let appends = command.map_or_default(Command::appends);
     state_log.report_log_entry(index, entry.term, command.and_then(Command::written_link), appends);
-}
-
-async fn sync_periodically(journal: Journal<Record<Proposal>>) {
-    loop {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        if let Err(error) = journal.sync().await {
-            tracing::error!("journal sync failed, so acknowledged entries may not be durable: {error}");
-        }
-    }
 }
 
 /// Computes the result of a read from the committed state.
@@ -212,7 +113,7 @@ struct Query {
 
 /// The requests whose replies have not been sent yet.
 #[derive(Default)]
-struct PendingRequests {
+pub(super) struct PendingRequests {
     /// The commands that are waiting to be committed, keyed by log index.
     commands: BTreeMap<u64, oneshot::Sender<Reply>>,
     /// The reads that are waiting to be confirmed, keyed by read ID.
@@ -223,33 +124,36 @@ struct PendingRequests {
 }
 
 /// The state of the event loop.
-struct Replica {
-    raft: Raft<Proposal>,
-    clock: Clock,
-    journal: Journal<Record<Proposal>>,
-    peers: Peers<Request, Reply>,
-    event_sender: EventSender,
-    leader: WatchedValue<Option<Arc<str>>>,
-    monitor: InvariantMonitor,
-    state_log: StateLog,
+pub(super) struct Replica {
+    pub(super) raft: Raft<Proposal>,
+    pub(super) clock: Clock,
+    pub(super) journal: Journal<Record<Proposal>>,
+    pub(super) peers: Peers<Request, Reply>,
+    pub(super) event_sender: EventSender,
+    pub(super) status: ClusterStatus,
+    pub(super) monitor: InvariantMonitor,
+    pub(super) state_log: StateLog,
     /// The most recently reported role: whether the node is the leader, and its term.
-    reported_role: Option<(bool, u64)>,
-    incarnation: u64,
+    pub(super) reported_role: Option<(bool, u64)>,
+    pub(super) incarnation: u64,
     /// The highest log index that has been applied to the state machine.
-    applied_index: u64,
-    snapshot_interval: u64,
+    pub(super) applied_index: u64,
+    pub(super) snapshot_interval: u64,
     /// The maximum number of events that are handled in one batch.
-    max_batch_events: usize,
-    state_machine: Arc<Mutex<StateMachine>>,
-    pending_requests: PendingRequests,
+    pub(super) max_batch_events: usize,
+    pub(super) state_machine: Arc<Mutex<StateMachine>>,
+    pub(super) pending_requests: PendingRequests,
     /// The state with all commands in the leader's log applied, including uncommitted commands. Only
     /// `raft-reply-before-commit` uses it.
-    speculative_state: Option<StateMachine>,
-    causes: BatchCauses,
+    pub(super) speculative_state: Option<StateMachine>,
+    pub(super) causes: BatchCauses,
 }
 
 impl Replica {
-    async fn run(mut self, mut event_receiver: mpsc::UnboundedReceiver<(Event, Parents)>) -> Result<(), DiskError> {
+    pub(super) async fn run(
+        mut self,
+        mut event_receiver: mpsc::UnboundedReceiver<(Event, Parents)>,
+    ) -> Result<(), DiskError> {
         let start_time = Instant::now();
         let mut batch = Vec::new();
         loop {
@@ -274,23 +178,29 @@ impl Replica {
                 self.causes.note_event(parents, self.raft.effects.records.len(), self.raft.commit_index);
             }
             self.raft.tick(start_time.elapsed());
+            let last_index = self.raft.log.last_position().index;
+            self.raft.reconfigure();
+            let has_changed_voters = self.raft.log.last_position().index > last_index;
             self.raft.replicate();
             self.persist_then_send().await?;
             self.causes.role_change.in_scope(|| self.publish_leadership(previous_leader_term));
             self.apply_committed();
+            self.publish_voters(has_changed_voters);
             self.compact_if_due()?;
         }
     }
 
     fn handle_event(&mut self, event: Event) {
         match event {
-            Event::PeerReplied(from, Some(peer_reply)) => {
+            Event::PeerReplied(from, peer_reply) => {
                 if let consensus::Reply::Vote { asked: requested_term, trial: false, granted: true, .. } = peer_reply {
-                    self.monitor.record_vote(&from, requested_term, &self.raft.node_id);
+                    self.monitor.record_vote_of(&from, requested_term, &self.raft.member.name);
                 }
                 self.raft.handle_reply(&from, &peer_reply);
             }
-            Event::PeerReplied(from, None) => self.raft.mark_unresponsive(&from),
+            Event::PeerFailed(from) => self.raft.mark_unresponsive(&from),
+            Event::MemberList(list) => self.raft.member_list = list,
+            Event::Stopping => self.raft.is_stopping = true,
             Event::RequestReceived(from, request, reply_sender) => self.handle_request(&from, request, reply_sender),
         }
     }
@@ -298,7 +208,11 @@ impl Replica {
     fn handle_request(&mut self, from: &Arc<str>, request: Request, reply_sender: oneshot::Sender<Reply>) {
         match request {
             Request::Consensus(request) => {
-                let response = Reply::Consensus(self.raft.handle_request(from, request));
+                let reply = self.raft.handle_request(from, request);
+                let response = match self.raft.member.disk {
+                    0 => Reply::Consensus(reply),
+                    disk => Reply::FromNewDisk(disk, reply),
+                };
                 self.pending_requests.replies.push((reply_sender, response));
             }
             Request::Incarnation => {
@@ -375,8 +289,9 @@ impl Replica {
         self.raft.mark_persisted();
         if !effects.records.is_empty() {
             let log = &self.raft.log;
-            self.monitor
-                .check_log(&self.raft.node_id, self.raft.term(), log.last_position().index, |index| log.term_at(index));
+            self.monitor.check_log(&self.raft.member.name, self.raft.term(), log.last_position().index, |index| {
+                log.term_at(index)
+            });
         }
         for (reply_sender, response) in self.pending_requests.replies.drain(..) {
             // The requester may have timed out, so a send error is ignored.
@@ -393,13 +308,16 @@ impl Replica {
 
         let (peers, event_sender) = (self.peers.clone(), self.event_sender.clone());
         spawn(async move {
-            let reply =
-                match peers.request(&peer, Request::Consensus(request), PEER_TIMEOUT * peers.timeout_scale()).await {
-                    Ok(Reply::Consensus(reply)) => Some(reply),
-                    Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
-                };
+            let event = match peers
+                .request(&peer, Request::Consensus(request), PEER_TIMEOUT * peers.timeout_scale())
+                .await
+            {
+                Ok(Reply::Consensus(reply)) => Event::PeerReplied(Member { name: peer, disk: 0 }, reply),
+                Ok(Reply::FromNewDisk(disk, reply)) => Event::PeerReplied(Member { name: peer, disk }, reply),
+                Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => Event::PeerFailed(peer),
+            };
             // The event loop may have stopped, so a send error is ignored.
-            let _send_result = event_sender.send((Event::PeerReplied(peer, reply), Parents::current()));
+            let _send_result = event_sender.send((event, Parents::current()));
         });
     }
 
@@ -418,7 +336,12 @@ impl Replica {
             let parents = self.causes.of_commit(self.applied_index, entry);
             parents.in_scope(|| tracing::debug!("applies entry {}, which is committed", self.applied_index));
 
-            self.monitor.record_commit_in_term(&self.raft.node_id, self.applied_index, entry.term, self.raft.term());
+            self.monitor.record_commit_in_term(
+                &self.raft.member.name,
+                self.applied_index,
+                entry.term,
+                self.raft.term(),
+            );
             if let Some(proposal) = &entry.command
                 && self.pending_requests.commands.contains_key(&self.applied_index)
             {
@@ -460,6 +383,18 @@ impl Replica {
         self.journal.rewrite(&records)
     }
 
+    /// Reports the committed voters, and a change that this node has just appended as the leader.
+    fn publish_voters(&self, has_appended_change: bool) {
+        if has_appended_change {
+            self.monitor.check_change_of_voters(&self.raft.member.name, self.raft.term());
+            let names = Vec::from_iter(self.raft.voters().disks.keys().cloned());
+            self.state_log.report_decision(None, format!("changed the voters to {}", names.join(", ")));
+        }
+        if !Arc::ptr_eq(&self.status.committed_voters.get(), self.raft.committed_voters()) {
+            self.status.committed_voters.set(self.raft.committed_voters().clone());
+        }
+    }
+
     /// Reports changes in leadership. `previous_leader_term` is the term in which this node was the leader before the
     /// current batch, if any. A change drops all pending commands and reads, because their log indexes may now hold
     /// other commands.
@@ -472,11 +407,11 @@ impl Replica {
             self.speculative_state = None;
             match leader_term {
                 Some(current_term) => {
-                    self.monitor.record_election(&self.raft.node_id, current_term, self.raft.majority());
+                    self.monitor.record_election(&self.raft.member.name, current_term, self.raft.majority());
                     self.monitor
-                        .check_leader_log(&self.raft.node_id, current_term, |index| self.raft.log.term_at(index));
+                        .check_leader_log(&self.raft.member.name, current_term, |index| self.raft.log.term_at(index));
                 }
-                None => self.monitor.record_follower(&self.raft.node_id),
+                None => self.monitor.record_follower(&self.raft.member.name),
             }
             tracing::info!(
                 "{} in term {}",
@@ -489,8 +424,8 @@ impl Replica {
             let name = if role.0 { "leader" } else { "follower" };
             self.state_log.report_role(Role { name: name.into(), is_leader: role.0, term: Some(("term", role.1)) });
         }
-        if self.leader.get() != self.raft.leader {
-            self.leader.set(self.raft.leader.clone());
+        if self.status.leader.get() != self.raft.leader {
+            self.status.leader.set(self.raft.leader.clone());
         }
     }
 }

@@ -84,9 +84,15 @@ pub(crate) const DESIGN: Design = Design {
     presets: &[],
     described_defaults: |_| Parameters(&[(ELECTION_TIMEOUT.name, Value::Duration(ElectionTimeout::DEFAULT.base))]),
     has_initial_leader: false,
-    derive: &|parameters, _| {
+    derive: &|parameters, node_count| {
         let election_time = 2 * parameters.duration(&ELECTION_TIMEOUT).unwrap_or_default();
-        let system = System { gives_up: "availability without a majority, and during an election", ..RAFT };
+        // A smaller cluster has no majority after it has lost a disk.
+        let claims = if node_count >= 3 {
+            RAFT.claims
+        } else {
+            const { &[claims::holds(Level::Linearizable, claims::WITH_RESIZE)] }
+        };
+        let system = System { gives_up: "availability without a majority, and during an election", claims, ..RAFT };
         Ok(match ReadKind::new(parameters) {
             ReadKind::Local => {
                 Consequences { convergence_time: CATCH_UP_TIME, election_time, ..Consequences::new(WITH_LOCAL_READS) }

@@ -16,6 +16,7 @@ use super::consensus::{ElectionTimeout, Raft, Reply, Request, Role};
 use super::lease::Lease;
 use super::log::{Entry, LogPosition};
 use super::parameters::ReadKind;
+use crate::node::lifecycle::Member;
 
 /// The usual maximum number of entries in one message.
 pub(super) const MAX_ENTRIES: usize = 256;
@@ -23,9 +24,10 @@ pub(super) const MAX_ENTRIES: usize = 256;
 /// The state that only a leader keeps.
 #[derive(Debug)]
 pub(super) struct LeaderState {
-    followers: BTreeMap<Arc<str>, FollowerProgress>,
+    /// The other voters, and the learners.
+    pub(super) followers: BTreeMap<Arc<str>, FollowerProgress>,
     /// The index of the first entry in the leader's term.
-    term_start_index: u64,
+    pub(super) term_start_index: u64,
     /// The current round of leadership confirmation. Each read or lease renewal starts a new round.
     round: u64,
     /// The reads that are waiting for confirmation, in arrival order.
@@ -38,11 +40,13 @@ pub(super) struct LeaderState {
 
 /// The leader's view of one follower's replication progress.
 #[derive(Debug)]
-struct FollowerProgress {
+pub(super) struct FollowerProgress {
+    /// The newest disk of the follower that the leader knows. The other fields describe that disk.
+    pub(super) disk: u64,
     /// The index of the next entry to send.
     next_index: u64,
     /// The highest index at which the follower's log is known to match the leader's log.
-    match_index: u64,
+    pub(super) match_index: u64,
     /// The round of the last message that was sent to the follower.
     sent_round: u64,
     /// The commit index in the last message that was sent to the follower.
@@ -53,7 +57,23 @@ struct FollowerProgress {
     last_sent_at: Duration,
     /// The time of the follower's last reply.
     last_reply_at: Duration,
-    is_unresponsive: bool,
+    pub(super) is_unresponsive: bool,
+}
+
+impl FollowerProgress {
+    fn new(disk: u64, next_index: u64, now: Duration) -> FollowerProgress {
+        FollowerProgress {
+            disk,
+            next_index,
+            match_index: 0,
+            sent_round: 0,
+            sent_commit_index: 0,
+            acked_round: 0,
+            last_sent_at: now,
+            last_reply_at: now,
+            is_unresponsive: false,
+        }
+    }
 }
 
 /// A pending read. It must observe every entry that was committed when it arrived.
@@ -72,13 +92,6 @@ impl LeaderState {
         let renewal_due = self.lease.as_ref().map(|lease| lease.renew_at);
         earliest_due.into_iter().chain(renewal_due).min().unwrap_or(Duration::MAX)
     }
-
-    /// Returns `true` if fewer than a majority of nodes have replied recently, so another leader may already have been
-    /// elected.
-    pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize, timeout: ElectionTimeout) -> bool {
-        let replied_recently = |follower: &&FollowerProgress| now < follower.last_reply_at + 2 * timeout.minimum();
-        self.followers.values().filter(replied_recently).count() + 1 < majority
-    }
 }
 
 impl<C> Raft<C> {
@@ -86,36 +99,65 @@ impl<C> Raft<C> {
     /// entry from its own term (section 8).
     pub(super) fn become_leader(&mut self) {
         let term_start_index = self.log.last_position().index + 1;
-        let initial_progress = || FollowerProgress {
-            next_index: term_start_index,
-            match_index: 0,
-            sent_round: 0,
-            sent_commit_index: 0,
-            acked_round: 0,
-            last_sent_at: self.now,
-            last_reply_at: self.now,
-            is_unresponsive: false,
-        };
-        let followers = self.peers.iter().map(|peer| (peer.clone(), initial_progress())).collect();
         self.role = Role::Leader(LeaderState {
-            followers,
+            followers: BTreeMap::new(),
             term_start_index,
             round: 0,
             pending_reads: VecDeque::new(),
             ready_read_ids: Vec::new(),
             lease: (self.read_kind == ReadKind::Lease).then(Lease::default),
         });
-        self.leader = Some(self.node_id.clone());
-        self.record_entry(term_start_index, Arc::new(Entry { term: self.ballot.term, command: None }));
+        self.leader = Some(self.member.name.clone());
+        self.update_followers();
+        self.record_entry(term_start_index, Arc::new(Entry { term: self.ballot.term, command: None, voters: None }));
     }
 
-    /// Appends a command to the log and returns its index, or returns `None` if this node is not the leader.
+    /// Makes every voter and every listed member a follower. A removed voter gets the log until its removal is committed.
+    pub(super) fn update_followers(&mut self) {
+        let configurations = [self.voters().clone(), self.committed_voters().clone()];
+        let Role::Leader(leadership) = &mut self.role else { return };
+
+        let voters = configurations.iter().flat_map(|voters| &voters.disks).map(|(name, disk)| (name, *disk));
+        let wanted = voters.chain(self.member_list.members.iter().map(|name| (name, 0)));
+        leadership.followers.retain(|follower, _| wanted.clone().any(|(name, _)| name == follower));
+
+        let next_index = self.log.last_position().index + 1;
+        for (name, disk) in wanted.filter(|(name, _)| **name != self.member.name) {
+            leadership
+                .followers
+                .entry(name.clone())
+                .or_insert_with(|| FollowerProgress::new(disk, next_index, self.now));
+        }
+    }
+
+    /// Returns a value for each voter: `own` for the leader, `of_follower` for a follower, and 0 for a lost disk.
+    fn values_of_voters(&self, own: u64, of_follower: impl Fn(&FollowerProgress) -> u64) -> Vec<u64> {
+        let Role::Leader(leadership) = &self.role else { return Vec::new() };
+        let value = |(name, disk): (&Arc<str>, &u64)| match leadership.followers.get(name) {
+            Some(follower) if follower.disk == *disk => of_follower(follower),
+            None if *name == self.member.name && *disk == self.member.disk => own,
+            _ => 0,
+        };
+        self.voters().disks.iter().map(value).collect()
+    }
+
+    /// Returns `true` if fewer than a majority of the voters have replied recently, so another leader may already have been
+    /// elected.
+    pub(super) fn has_lost_quorum(&self) -> bool {
+        let silence_limit = 2 * self.election_timeout.minimum();
+        let contacts =
+            self.values_of_voters(1, |follower| u64::from(self.now < follower.last_reply_at + silence_limit));
+        quorum_value(contacts, self.majority()) == 0
+    }
+
+    /// Appends a command to the log and returns its index, or returns `None` if this node is not the leader or is
+    /// handing over.
     pub(super) fn propose(&mut self, command: C) -> Option<u64> {
-        if !self.is_leader() {
+        if !self.is_leader() || self.should_hand_over() {
             return None;
         }
         let index = self.log.last_position().index + 1;
-        self.record_entry(index, Arc::new(Entry { term: self.ballot.term, command: Some(command) }));
+        self.record_entry(index, Arc::new(Entry { term: self.ballot.term, command: Some(command), voters: None }));
         Some(index)
     }
 
@@ -248,17 +290,14 @@ impl<C> Raft<C> {
 
     /// Handles an append reply on the leader. `Ok` contains the index up to which the logs match, and `Err` contains
     /// the index up to which they may match.
-    pub(super) fn handle_append_reply(
-        &mut self,
-        from: &Arc<str>,
-        term: u64,
-        round: u64,
-        match_result: Result<u64, u64>,
-    ) {
+    pub(super) fn handle_append_reply(&mut self, from: &Member, term: u64, round: u64, match_result: Result<u64, u64>) {
         let Role::Leader(leadership) = &mut self.role else { return };
-        let Some(follower) = leadership.followers.get_mut(from) else { return };
-        if term != self.ballot.term {
+        let Some(follower) = leadership.followers.get_mut(&from.name) else { return };
+        if term != self.ballot.term || from.disk < follower.disk {
             return;
+        }
+        if from.disk > follower.disk {
+            *follower = FollowerProgress::new(from.disk, follower.next_index, self.now);
         }
         follower.last_reply_at = self.now;
         follower.acked_round = follower.acked_round.max(round);
@@ -292,15 +331,15 @@ impl<C> Raft<C> {
         // Deliberate bug in `raft-minority-commit`.
         let commit_quorum =
             if self.rules.is_enabled(SafetyRule::MajorityCommits) { majority } else { (majority - 1).max(1) };
-        let Role::Leader(leadership) = &mut self.role else { return };
-        let followers = leadership.followers.values();
-        let match_indexes = followers.clone().map(|follower| follower.match_index).chain([self.durable_index]);
+        let Role::Leader(LeaderState { round, .. }) = self.role else { return };
+        let match_indexes = self.values_of_voters(self.durable_index, |follower| follower.match_index);
         let quorum_index = quorum_value(match_indexes, commit_quorum);
         if self.log.term_at(quorum_index) == Some(self.ballot.term) {
             self.commit_index = self.commit_index.max(quorum_index);
         }
-        let confirmed_round =
-            quorum_value(followers.map(|follower| follower.acked_round).chain([leadership.round]), majority);
+
+        let confirmed_round = quorum_value(self.values_of_voters(round, |follower| follower.acked_round), majority);
+        let Role::Leader(leadership) = &mut self.role else { return };
         if let Some(lease) = &mut leadership.lease {
             lease.confirm(confirmed_round);
         }
@@ -315,8 +354,7 @@ impl<C> Raft<C> {
 }
 
 /// Returns the highest value that at least `quorum_size` of the given values reach.
-fn quorum_value(values: impl Iterator<Item = u64>, quorum_size: usize) -> u64 {
-    let mut values: Vec<u64> = values.collect();
+fn quorum_value(mut values: Vec<u64>, quorum_size: usize) -> u64 {
     values.sort_unstable_by(|a, b| b.cmp(a));
     values[quorum_size - 1]
 }

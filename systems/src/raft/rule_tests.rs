@@ -7,24 +7,38 @@ use super::consensus::{Raft, Reply, Request, Role};
 use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, LogPosition};
 use super::parameters::ReadKind;
+use crate::node::lifecycle::{Member, MemberList};
 use crate::node::rng::labeled_rng;
 
 /// Creates node `n1` in a cluster of `cluster_size` nodes. `entry_terms` lists the term of each entry in its log.
 fn new_follower(cluster_size: usize, term: u64, entry_terms: &[u64]) -> Raft<u64> {
-    let peers = (2..=cluster_size).map(|number| format!("n{number}").into()).collect();
     let mut recovered_state = PersistentState::default();
     let entries = entry_terms.iter().zip(1..).map(|(term, index)| Record::Entry(index, entry(*term, index)));
     recovered_state.extend(entries.chain([Record::Ballot(Ballot { term, vote: None })]));
-    Raft::start("n1".into(), peers, labeled_rng(1, "n1"), recovered_state, super::consensus::ElectionTimeout::DEFAULT)
+    Raft::start(
+        member(1),
+        &founders(cluster_size),
+        labeled_rng(1, "n1"),
+        recovered_state,
+        super::consensus::ElectionTimeout::DEFAULT,
+    )
 }
 
 /// Creates an entry whose command is its index.
 fn entry(term: u64, index: u64) -> Arc<Entry<u64>> {
-    Arc::new(Entry { term, command: Some(index) })
+    Arc::new(Entry { term, command: Some(index), voters: None })
 }
 
 fn node_id(number: usize) -> Arc<str> {
     format!("n{number}").into()
+}
+
+pub(super) fn member(number: usize) -> Member {
+    Member { name: node_id(number), disk: 0 }
+}
+
+pub(super) fn founders(cluster_size: usize) -> MemberList {
+    MemberList { members: (1..=cluster_size).map(node_id).collect(), ..MemberList::default() }
 }
 
 fn log_terms(raft: &Raft<u64>) -> Vec<u64> {
@@ -43,7 +57,7 @@ fn elect(mut raft: Raft<u64>) -> Raft<u64> {
         for voter in 2..=raft.majority() {
             let (requested_term, current_term) = (term + 1, raft.term());
             raft.handle_reply(
-                &node_id(voter),
+                &member(voter),
                 &Reply::Vote { term: current_term, asked: requested_term, trial: is_pre_vote, granted: true },
             );
         }
@@ -56,11 +70,12 @@ fn elect(mut raft: Raft<u64>) -> Raft<u64> {
 
 fn acknowledge(raft: &mut Raft<u64>, from: usize, round: u64, match_index: u64) {
     let term = raft.term();
-    raft.handle_reply(&node_id(from), &Reply::Appended { term, round, matched: match_index });
+    raft.handle_reply(&member(from), &Reply::Appended { term, round, matched: match_index });
 }
 
 fn request_vote(raft: &mut Raft<u64>, from: usize, term: u64, last_position: LogPosition) -> bool {
-    let reply = raft.handle_request(&node_id(from), Request::Vote { term, last: last_position, trial: false });
+    let reply =
+        raft.handle_request(&node_id(from), Request::Vote { term, last: last_position, trial: false, transfer: false });
     matches!(reply, Reply::Vote { granted: true, .. })
 }
 
@@ -96,8 +111,8 @@ fn node_votes_once_per_term_even_after_a_restart() {
     for raft in [
         &mut raft,
         &mut Raft::start(
-            "n1".into(),
-            vec![node_id(2), node_id(3)],
+            member(1),
+            &founders(3),
             labeled_rng(2, "n1"),
             recovered_state,
             super::consensus::ElectionTimeout::DEFAULT,
@@ -131,7 +146,7 @@ fn rejects_pre_votes_while_the_leader_is_active() {
     let mut raft = new_follower(3, 2, &[1]);
     send_append_request(&mut raft, 2, position(1, 1), &[], 0);
     let request_pre_vote = |raft: &mut Raft<u64>| {
-        raft.handle_request(&node_id(3), Request::Vote { term: 3, last: position(1, 1), trial: true })
+        raft.handle_request(&node_id(3), Request::Vote { term: 3, last: position(1, 1), trial: true, transfer: false })
     };
     assert_eq!(request_pre_vote(&mut raft), Reply::Vote { term: 2, asked: 3, trial: true, granted: false });
     raft.now = Duration::from_secs(5);
@@ -150,17 +165,17 @@ fn votes_count_once_and_only_for_the_requested_term() {
         granted,
     };
     for _ in 0..3 {
-        raft.handle_reply(&node_id(2), &vote_reply(1, true, true));
+        raft.handle_reply(&member(2), &vote_reply(1, true, true));
     }
-    raft.handle_reply(&node_id(3), &vote_reply(1, true, false));
-    raft.handle_reply(&node_id(4), &vote_reply(2, true, true));
-    raft.handle_reply(&node_id(4), &vote_reply(1, false, true));
+    raft.handle_reply(&member(3), &vote_reply(1, true, false));
+    raft.handle_reply(&member(4), &vote_reply(2, true, true));
+    raft.handle_reply(&member(4), &vote_reply(1, false, true));
     assert!(
         matches!(raft.role, Role::Candidate { is_pre_vote: true, .. }),
         "two of five votes are not a majority: {:?}",
         raft.role
     );
-    raft.handle_reply(&node_id(3), &vote_reply(1, true, true));
+    raft.handle_reply(&member(3), &vote_reply(1, true, true));
     assert!(matches!(raft.role, Role::Candidate { is_pre_vote: false, .. }) && raft.term() == 1);
 }
 
@@ -202,9 +217,9 @@ fn leader_counts_toward_the_quorum_only_after_persisting() {
 #[test]
 fn acknowledgment_from_another_term_commits_nothing() {
     let mut raft = new_leader(3, 3, &[]);
-    raft.handle_reply(&node_id(2), &Reply::Appended { term: 3, round: 9, matched: 1 });
+    raft.handle_reply(&member(2), &Reply::Appended { term: 3, round: 9, matched: 1 });
     assert_eq!(raft.commit_index, 0);
-    raft.handle_reply(&node_id(2), &Reply::Appended { term: 9, round: 9, matched: 1 });
+    raft.handle_reply(&member(2), &Reply::Appended { term: 9, round: 9, matched: 1 });
     assert!(!raft.is_leader() && raft.term() == 9 && raft.commit_index == 0, "a higher term must depose the leader");
 }
 

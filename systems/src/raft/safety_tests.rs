@@ -1,7 +1,7 @@
 //! Property tests of Raft's safety guarantees (figure 3 of the paper), with random network faults and crashes and no
 //! real I/O.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +13,8 @@ use proptest::test_runner::{TestError, TestRunner};
 use super::consensus::{Raft, Reply, Request};
 use super::durable::{PersistentState, Record};
 use super::log::Entry;
+use super::rule_tests::founders;
+use crate::node::lifecycle::{Member, MemberList};
 use crate::node::rng::labeled_rng;
 
 /// One step of a test scenario. An index is taken modulo the number of messages or nodes.
@@ -27,6 +29,21 @@ enum Event {
     Read(usize),
     Crash(usize),
     Compact(usize),
+    /// The operator removes or adds the nodes whose bits are set, if the last operation is complete.
+    Resize(usize),
+    /// The operator's list reaches a node.
+    DeliverList(usize),
+    /// The operator replaces a node, if the last operation is complete.
+    Replace(usize),
+}
+
+fn event_strategy_with_operations() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        100 => event_strategy(),
+        3 => any::<usize>().prop_map(Event::Resize),
+        6 => any::<usize>().prop_map(Event::DeliverList),
+        1 => any::<usize>().prop_map(Event::Replace),
+    ]
 }
 
 fn event_strategy() -> impl Strategy<Value = Event> {
@@ -42,10 +59,10 @@ fn event_strategy() -> impl Strategy<Value = Event> {
     ]
 }
 
-/// A message in the network. The first two fields are the indexes of the sender and the receiver.
+/// A message in the network. The first two fields are the sender and the receiver.
 enum InFlightMessage {
     Request(usize, usize, Request<u64>),
-    Reply(usize, usize, Reply),
+    Reply(Member, usize, Reply),
 }
 
 /// A cluster whose messages stay in flight until an event selects them.
@@ -66,6 +83,8 @@ struct TestCluster {
     /// For each pending read, the highest index that was committed on any node when the read started.
     pending_reads: BTreeMap<u64, u64>,
     completed_read_count: usize,
+    disk_numbers: Vec<u64>,
+    member_list: Arc<MemberList>,
 }
 
 impl TestCluster {
@@ -84,6 +103,8 @@ impl TestCluster {
             committed_entries: BTreeMap::new(),
             pending_reads: BTreeMap::new(),
             completed_read_count: 0,
+            disk_numbers: vec![0; node_count],
+            member_list: Arc::new(founders(node_count)),
         };
         cluster.nodes = (0..node_count).map(|node| cluster.recover_node(node)).collect();
         cluster
@@ -91,12 +112,11 @@ impl TestCluster {
 
     fn recover_node(&self, node: usize) -> Raft<u64> {
         let node_id = self.node_names[node].clone();
-        let peers = self.node_names.iter().filter(|name| **name != node_id).cloned().collect();
         let mut recovered_state = PersistentState::default();
         recovered_state.extend(self.disks[node].iter().cloned());
         Raft::start(
-            node_id.clone(),
-            peers,
+            Member { name: node_id.clone(), disk: self.disk_numbers[node] },
+            &founders(self.node_names.len()),
             labeled_rng(self.now.as_secs(), &node_id),
             recovered_state,
             super::consensus::ElectionTimeout::DEFAULT,
@@ -160,10 +180,45 @@ impl TestCluster {
                 if self.wipe_disk_on_crash {
                     self.disks[node].clear();
                 }
-                self.start_times[node] = self.now;
-                self.nodes[node] = self.recover_node(node);
+                self.restart(node);
             }
+            Event::Resize(bits) => self.resize(bits),
+            Event::DeliverList(selector) => {
+                let node = selector % self.nodes.len();
+                self.nodes[node].member_list = self.member_list.clone();
+                self.flush_and_check(node);
+            }
+            Event::Replace(selector) if self.is_operation_complete() && self.member_list.members.len() >= 3 => {
+                let node = selector % self.nodes.len();
+                self.disks[node].clear();
+                self.disk_numbers[node] += 1;
+                self.restart(node);
+            }
+            Event::Replace(_) => {}
         }
+    }
+
+    fn restart(&mut self, node: usize) {
+        let member_list = self.nodes[node].member_list.clone();
+        self.start_times[node] = self.now;
+        self.nodes[node] = Raft { member_list, ..self.recover_node(node) };
+    }
+
+    fn resize(&mut self, bits: usize) {
+        let members = self.node_names.iter().enumerate().filter(|(index, _)| bits >> index & 1 == 1);
+        let members: BTreeSet<Arc<str>> = members.map(|(_, name)| name.clone()).collect();
+        if self.is_operation_complete() && !members.is_empty() {
+            self.member_list = Arc::new(MemberList { number: self.member_list.number + 1, members, previous: None });
+        }
+    }
+
+    /// Returns whether the last committed configuration has the listed members, with their current disks.
+    fn is_operation_complete(&self) -> bool {
+        let committed = self.committed_entries.values().rev().find_map(|entry| entry.voters.as_ref());
+        let members =
+            self.nodes.iter().map(|node| &node.member).filter(|member| self.member_list.members.contains(&member.name));
+        let wanted: BTreeMap<Arc<str>, u64> = members.map(|member| (member.name.clone(), member.disk)).collect();
+        committed.unwrap_or(&self.nodes[0].founders).disks == wanted
     }
 
     fn deliver(&mut self, message: InFlightMessage) {
@@ -172,10 +227,9 @@ impl TestCluster {
                 let sender = self.node_names[from].clone();
                 let reply = self.nodes[to].handle_request(&sender, request);
                 self.flush_and_check(to);
-                self.in_flight_messages.push(InFlightMessage::Reply(to, from, reply));
+                self.in_flight_messages.push(InFlightMessage::Reply(self.nodes[to].member.clone(), from, reply));
             }
-            InFlightMessage::Reply(from, to, reply) => {
-                let sender = self.node_names[from].clone();
+            InFlightMessage::Reply(sender, to, reply) => {
                 self.nodes[to].handle_reply(&sender, &reply);
                 self.flush_and_check(to);
             }
@@ -184,6 +238,7 @@ impl TestCluster {
 
     /// Performs the node's pending effects, and then checks the safety properties.
     fn flush_and_check(&mut self, node: usize) {
+        self.nodes[node].reconfigure();
         self.nodes[node].replicate();
         let effects = self.nodes[node].take_effects();
         self.disks[node].extend(effects.records);
@@ -267,6 +322,11 @@ proptest! {
     }
 
     #[test]
+    fn a_changing_cluster_stays_safe(node_count in 3..=5_usize, events in vec(event_strategy_with_operations(), 0..1000)) {
+        run_and_check_safety(node_count, &events, false);
+    }
+
+    #[test]
     fn five_nodes_stay_safe_under_random_events(events in vec(event_strategy(), 0..600)) {
         run_and_check_safety(5, &events, false);
     }
@@ -286,6 +346,23 @@ fn random_scenarios_make_progress() {
     assert!(
         commit_count > 100 && term_count > 40 && read_count > 20,
         "{commit_count} commits, {term_count} terms, {read_count} reads"
+    );
+}
+
+#[test]
+fn random_scenarios_change_the_voters() {
+    let mut runner = TestRunner::deterministic();
+    let mut configurations = Vec::new();
+    for _ in 0..20 {
+        let events = vec(event_strategy_with_operations(), 1000).new_tree(&mut runner).unwrap().current();
+        let cluster = run_and_check_safety(4, &events, false);
+        configurations.extend(cluster.committed_entries.values().filter_map(|entry| entry.voters.clone()));
+    }
+
+    assert!(configurations.len() > 20, "{} changes", configurations.len());
+    assert!(
+        configurations.iter().any(|voters| voters.disks.values().any(|disk| *disk > 0)),
+        "a replacement became a voter"
     );
 }
 

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::consensus::{Raft, Reply};
 use super::durable::Record;
 use super::log::LogPosition;
+use super::voters::Voters;
 
 /// The number of applied entries after which a node takes a snapshot.
 pub(super) const SNAPSHOT_INTERVAL: usize = 10_000;
@@ -23,6 +24,9 @@ pub(super) struct Snapshot {
     pub(super) term_ends: Vec<LogPosition>,
     /// The encoded state machine.
     pub(super) state: String,
+    /// The last configuration among the covered entries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) voters: Option<Arc<Voters>>,
 }
 
 impl Snapshot {

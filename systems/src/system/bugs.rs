@@ -35,6 +35,8 @@ pub struct Trigger {
     pub nemesis: &'static str,
     /// The anomalies that count as a detection.
     pub anomalies: &'static [&'static str],
+    /// The number of nodes, if the default number hides the flaw.
+    pub nodes: Option<usize>,
 }
 
 pub(crate) const STALE_READS: &[&str] = &["stale-read", "non-linearizable"];
@@ -73,7 +75,11 @@ impl Trigger {
         nemesis: &'static str,
         anomalies: &'static [&'static str],
     ) -> Trigger {
-        Trigger { workload, nemesis, anomalies }
+        Trigger { workload, nemesis, anomalies, nodes: None }
+    }
+
+    pub(crate) const fn on_nodes(self, count: usize) -> Trigger {
+        Trigger { nodes: Some(count), ..self }
     }
 }
 

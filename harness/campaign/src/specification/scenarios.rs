@@ -134,7 +134,7 @@ mod tests {
             ScenarioSelection::default().expand(&Registry::builtin(), None, None).expect("the defaults are valid");
         let count_for = |system: &str| scenarios.cells.iter().filter(|cell| cell.system == system).count();
         assert!(
-            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2 * 5,
+            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2 * 6,
             "{:?}",
             scenarios.cells
         );

@@ -6,12 +6,14 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`placements`] | Lists the faults. |
+//! | [`operations`] | Lists the operations, and pairs each with a second fault. |
 //! | `pace` | Measures how long a request and a failover of the design take. |
 //! | `writes` | Lists the kinds of writes, and the workloads that send them. |
 //! | `stories` | Plans the requests around the fault. |
 //!
 //! Each run is an ordinary plan. All have the same seed, so the runs of one load are identical until their faults begin.
 
+pub mod operations;
 mod pace;
 pub mod placements;
 mod stories;
@@ -30,8 +32,10 @@ use crate::judge::Overall;
 use crate::pause::served_at;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
+use crate::plan::faults::number_steps;
 use crate::plan::{BadConfig, Config, MANUAL_NEMESIS, Plan};
 use crate::simulate::SimulationError;
+use operations::{Pair, Pairs};
 use pace::Pace;
 use placements::Placements;
 use writes::Rivals;
@@ -69,6 +73,8 @@ pub struct Load {
 pub struct Attempt<'s> {
     /// The placement, or `None` in the runs that show what happens without it.
     pub fault: Option<&'s Fault>,
+    /// The fault that meets the placement, if that is an operation.
+    pub second_fault: Option<&'s Fault>,
     /// The requests.
     pub load: &'s Load,
     /// The index of the node that gets the writes, unless all do.
@@ -79,6 +85,8 @@ pub struct Attempt<'s> {
 pub struct Search {
     /// The faults to try.
     pub placements: Placements,
+    /// The operations to try together with a second fault. They get only the first load.
+    pub pairs: Pairs,
     /// The loads that each placement gets.
     pub loads: Vec<Load>,
     /// The load that sends every request of the service. It runs only without a fault.
@@ -121,17 +129,19 @@ impl Search {
         }
 
         let pace = Pace::measure(&loads[0].base)?;
-        Ok(Search { placements: Placements::new(&sample, families), loads, whole_api, pace })
+        let placements = Placements::new(&sample, families);
+        Ok(Search { pairs: Pairs::new(&sample, &placements.faults), placements, loads, whole_api, pace })
     }
 
     /// Returns all runs, starting with those without a fault.
     pub fn attempts(&self) -> Vec<Attempt<'_>> {
         let without_fault = self.loads.iter().chain(&self.whole_api);
-        let mut attempts: Vec<_> = without_fault.map(|load| Attempt { fault: None, load, only_node: None }).collect();
+        let mut attempts: Vec<_> =
+            without_fault.map(|load| Attempt { fault: None, second_fault: None, load, only_node: None }).collect();
 
         for fault in &self.placements.faults {
             for load @ Load { base, writes, .. } in &self.loads {
-                let attempt = |only_node| Attempt { fault: Some(fault), load, only_node };
+                let attempt = |only_node| Attempt { fault: Some(fault), second_fault: None, load, only_node };
                 // The sync for one node's write can also save the unsynced write of another.
                 if fault.family() == "power-loss" && !writes.is_empty() && !base.settings().has_expensive_runs {
                     attempts.extend((0..base.client_facing_nodes().len()).map(Some).map(attempt));
@@ -140,16 +150,29 @@ impl Search {
                 }
             }
         }
+
+        for Pair { operation, second } in &self.pairs.tried {
+            attempts.push(Attempt {
+                fault: Some(operation),
+                second_fault: Some(second),
+                load: &self.loads[0],
+                only_node: None,
+            });
+        }
         attempts
     }
 
     /// Returns the plan of one run.
-    pub fn plan(&self, attempt @ Attempt { fault, load, .. }: Attempt<'_>) -> Result<Case, BadConfig> {
-        let plan = if load.writes.is_empty() {
+    pub fn plan(&self, attempt @ Attempt { fault, second_fault, load, .. }: Attempt<'_>) -> Result<Case, BadConfig> {
+        let mut plan = if load.writes.is_empty() {
             pace::with_fault_in_middle(&load.base, fault)
         } else {
             stories::plan(attempt, &self.pace)
         };
+        if let Some(second) = second_fault {
+            plan.schedule.push(operations::second_step(&plan.schedule[0], second, &self.pace, plan.deadline_ms));
+            plan.schedule = number_steps(plan.schedule);
+        }
         load.base.with_plan(plan)
     }
 

@@ -1,11 +1,15 @@
 //! Lists the placements of one fault.
 
-use netsplit_nemesis::{CutKind, Fault, NONE, Skew, Target};
+use netsplit_nemesis::family::Family;
+use netsplit_nemesis::operations::ROLLING_DEPLOY;
+use netsplit_nemesis::{CutKind, Fault, NONE, Nemesis, Skew, Target};
 
+use super::operations;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
+use crate::plan::default_mix::claimed_operations;
 
-/// The fault families that have placements.
+/// The fault families that have placements, apart from the operations.
 pub const FAMILIES: [&str; 5] = ["partition", "crash", "power-loss", "pause", "skew"];
 
 /// The most nodes that get every placement. Each further node doubles the number of splits.
@@ -45,7 +49,11 @@ impl Placements {
         let mut faults = Vec::new();
         let mut total: u128 = 0;
         for &family in families {
-            let of_family = if family == "partition" { splits(&hosts, limit) } else { host_faults(family, &hosts) };
+            let of_family = match Family::from_name(family) {
+                Some(Family::Partition) => splits(&hosts, limit),
+                Some(operation) if Family::OPERATIONS.contains(&operation) => operations::placements(case, operation),
+                _ => host_faults(family, &hosts),
+            };
             let count = if family == "partition" { count_splits(&hosts) } else { of_family.len() as u128 };
             total = total.saturating_add(count);
             faults.extend(of_family.into_iter().enumerate());
@@ -69,15 +77,29 @@ pub fn supported_families(case: &Case) -> impl Iterator<Item = &'static str> {
 /// Returns the families that `nemeses` names, or else those that the design of `case` claims to tolerate.
 pub fn choose_families(case: &Case, nemeses: Option<&str>) -> Result<Vec<&'static str>, BadConfig> {
     let Some(nemeses) = nemeses else {
-        return Ok(supported_families(case).filter(|family| case.system.claim_under(&[family]).is_some()).collect());
+        let faults = supported_families(case).filter(|family| case.system.claim_under(&[family]).is_some());
+        let is_operated = case.settings().varies_default_mix && case.dead.is_empty();
+        let operations = claimed_operations(case.system).into_iter().filter(|_| is_operated);
+        return Ok(faults.chain(operations.map(|nemesis| nemesis.families[0])).collect());
     };
 
-    let names: Vec<&str> = case.registry.parse_nemesis_list(nemeses)?.iter().map(|nemesis| nemesis.name).collect();
-    if let Some(name) = names.iter().find(|name| **name != NONE.name && !FAMILIES.contains(name)) {
-        let reason = format!("the exhaustive search cannot place `{name}`; choose from {}", FAMILIES.join(", "));
+    let names: Vec<&str> = case.registry.parse_nemesis_list(nemeses)?.into_iter().map(family_name).collect();
+    let families: Vec<&str> = all_families().collect();
+    if let Some(name) = names.iter().find(|name| **name != NONE.name && !families.contains(name)) {
+        let reason = format!("the exhaustive search cannot place `{name}`; choose from {}", families.join(", "));
         return Err(BadConfig::Inconsistent(reason));
     }
-    Ok(FAMILIES.into_iter().filter(|family| names.contains(family)).collect())
+    Ok(all_families().filter(|family| names.contains(family)).collect())
+}
+
+/// Returns every family that has placements.
+pub fn all_families() -> impl Iterator<Item = &'static str> {
+    FAMILIES.into_iter().chain(Family::OPERATIONS.map(Family::name))
+}
+
+/// Returns the name under which a search knows the faults of `nemesis`.
+fn family_name(nemesis: &Nemesis) -> &'static str {
+    if nemesis.name == ROLLING_DEPLOY.name { Family::Stop.name() } else { nemesis.name }
 }
 
 /// Returns the fault that powers `hosts` off.

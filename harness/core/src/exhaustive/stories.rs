@@ -95,7 +95,7 @@ fn moments_ms(base: &Case, pace: &Pace, fault: Option<&Fault>) -> Vec<i64> {
 }
 
 /// Returns the plan in which `fault` meets each write of the load in every stage.
-pub(super) fn plan(Attempt { fault, load, only_node }: Attempt<'_>, pace: &Pace) -> Plan {
+pub(super) fn plan(Attempt { fault, load, only_node, .. }: Attempt<'_>, pace: &Pace) -> Plan {
     let Load { base, writes, rivals } = load;
     let nodes = base.client_facing_nodes();
     let entries = only_node.map_or(0..nodes.len(), |entry| entry..entry + 1);

@@ -81,7 +81,7 @@ fn at_every_node_a_write_starts_in_every_tick_and_the_first_completes_before_the
 fn no_two_links_are_created_at_once() {
     let search = search("raft", 5, &["crash"]);
     for load in &search.loads {
-        let case = search.plan(Attempt { fault: None, load, only_node: None }).unwrap();
+        let case = search.plan(Attempt { fault: None, second_fault: None, load, only_node: None }).unwrap();
         let first_requests = case.scripts.iter().map(|script| &script[0]);
         let times: Vec<u64> = first_requests.filter(|first| first.op.f == "create").map(|first| first.at_ms).collect();
         assert!(case.setup.is_empty() && times.is_sorted_by(|a, b| a < b), "{:?}", load.writes);

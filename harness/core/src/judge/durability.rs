@@ -33,7 +33,9 @@ pub(super) fn check_without_copies(facts: &Facts<'_>, excuses: &[LossReason]) ->
 
 /// Returns whether the fault with this name can destroy synced data.
 pub(super) fn loses_data(name: &str) -> bool {
-    name == "dead" || matches!(Family::from_name(name), Some(Family::Amnesia | Family::LyingSync | Family::BitFlip))
+    const FAMILIES: [Family; 5] =
+        [Family::Amnesia, Family::Replace, Family::Restore, Family::LyingSync, Family::BitFlip];
+    name == "dead" || FAMILIES.map(Family::name).contains(&name)
 }
 
 /// The events of a run that can be the reason for a lost write.

@@ -169,6 +169,39 @@ pub fn violation_to_result(violation: &Violation) -> CheckerResult {
                 "Clients can now see both values, even if that did not happen in this run.",
             ],
         ),
+        Invariant::Inherited(node, subject, instance) => (
+            "stable-storage",
+            "incomplete-refill",
+            format!(
+                "{node} served from a new disk without the {subject} {instance}, for which a quorum counted its old disk"
+            ),
+            [
+                format!("A write completed at {first_time}, and its quorum included the old disk of {node}."),
+                format!("{node} started to serve from a new disk at {second_time}, without that write."),
+            ],
+            [
+                "A write is safe only while a quorum has it. A new disk must therefore get every write for which its \
+                 predecessor was counted.",
+                "A read quorum can now miss the write, even if that did not happen in this run.",
+            ],
+        ),
+        Invariant::VotersChanged(term) => (
+            "election-safety",
+            "early-change-of-voters",
+            format!("{} changed the voters before it had committed an entry in term {term}", first.node),
+            [
+                format!(
+                    "{} was the leader of term {term}, and appended a change of the voters at {first_time}.",
+                    first.node
+                ),
+                format!("At that time, no entry of term {term} was committed."),
+            ],
+            [
+                "An earlier leader may have appended another change, which only a commit in the new term rules out. The \
+                 majorities of the two changes need not share a node.",
+                "Two leaders can now commit different entries, even if that did not happen in this run.",
+            ],
+        ),
         Invariant::Kept(node, subject, instance) => {
             let subject = format!("{subject} {instance}");
             let subject = subject.trim_end();

@@ -68,7 +68,12 @@ mod tests {
         let evidence_for = |anomaly: &str| Evidence { anomaly: anomaly.into(), ..Evidence::default() };
         let anomalies = vec![evidence_for("lost"), evidence_for("phantom"), evidence_for("lost")];
         results.verdicts = vec![CheckerResult { checker: "set-full".into(), verdict: Verdict::Invalid(anomalies) }];
-        results.stuck = vec![StuckNode { node: "n1".into(), last_answer_ms: None, reason: "timeout".into() }];
+        results.stuck = vec![StuckNode {
+            node: "n1".into(),
+            last_answer_ms: None,
+            reason: "timeout".into(),
+            cause: crate::recording::StuckCause::FinalRead,
+        }];
         let signatures: Vec<String> =
             Signature::from_results(&case, &results).iter().map(ToString::to_string).collect();
         assert_eq!(signatures, ["redis/set-full/lost", "redis/set-full/phantom", "redis/recovery/stuck"]);

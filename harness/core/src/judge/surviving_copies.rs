@@ -4,12 +4,14 @@
 //! syncs that their disks have recorded. A design that reports nothing has no surviving copies.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::data::DataType;
 use netsplit_checker::facts::Facts;
 use netsplit_checker::lost_writes::LostWrite;
 use netsplit_checker::{Operation, Value};
+use netsplit_nemesis::Step;
 use netsplit_runtime::annotations::storage::{Place, StoredValue};
 use netsplit_runtime::node::monitor::states::StateChange;
 
@@ -25,8 +27,12 @@ pub(super) fn find(case: &Case, recording: &Recording, facts: &Facts<'_>) -> BTr
     }
 
     let copies = surviving_copies(recording, &damaged_until);
+    let shared_copies = shared_copies(case, recording, facts);
     let losses = facts.losses().lost.iter();
-    losses.filter(|loss| has_copy(loss, &copies, facts)).map(|loss| loss.write.index()).collect()
+    losses
+        .filter(|loss| has_copy(loss, &copies, facts) || has_copy(loss, &shared_copies, facts))
+        .map(|loss| loss.write.index())
+        .collect()
 }
 
 impl Case {
@@ -52,34 +58,69 @@ fn last_damage_by_host<'r>(case: &'r Case, recording: &'r Recording) -> BTreeMap
     damaged_until
 }
 
+/// A value that a node has synced to its disk.
+struct SyncedCopy<'r> {
+    node: &'r str,
+    key: &'r str,
+    value: &'r StoredValue,
+    stored_at: Duration,
+    synced_at: Duration,
+}
+
+fn synced_copies(recording: &Recording) -> impl Iterator<Item = SyncedCopy<'_>> {
+    let storage = &recording.annotations.storage;
+    storage.values.iter().filter_map(|(&index, value)| {
+        let state = &recording.states[index];
+        let StateChange::Holds(key, _) = &state.says else { return None };
+        let synced_at = match storage.places[index] {
+            Place::Recovered => state.at,
+            Place::DiskWrite(write_index) => storage.disk_writes.get(&*state.node)?.get(write_index)?.synced_at?,
+            _ => return None,
+        };
+        Some(SyncedCopy { node: &state.node, key, value, stored_at: state.at, synced_at })
+    })
+}
+
 /// Returns the keys and the values that were synced to a disk that no later fault has damaged.
 fn surviving_copies<'r>(
     recording: &'r Recording,
     damaged_until: &BTreeMap<&str, Duration>,
 ) -> Vec<(&'r str, &'r StoredValue)> {
-    let storage = &recording.annotations.storage;
+    let is_intact = |copy: &SyncedCopy<'_>| damaged_until.get(copy.node).is_none_or(|end| copy.stored_at > *end);
+    synced_copies(recording).filter(is_intact).map(|copy| (copy.key, copy.value)).collect()
+}
 
-    let mut copies = Vec::new();
-    for (&index, value) in &storage.values {
-        let state = &recording.states[index];
-        let is_synced = match storage.places[index] {
-            Place::Recovered => true,
-            Place::DiskWrite(write_index) => {
-                let write = storage.disk_writes.get(&*state.node).and_then(|writes| writes.get(write_index));
-                write.is_some_and(|write| write.synced_at.is_some())
-            }
-            _ => false,
-        };
-        let is_damaged = damaged_until.get(&*state.node).is_some_and(|end| state.at <= *end);
-
-        if is_synced
-            && !is_damaged
-            && let StateChange::Holds(key, _) = &state.says
-        {
-            copies.push((&**key, value));
-        }
+/// Returns the keys and the values that two hosts had on disk at once, if an operator caused every loss of a disk. The
+/// operator takes one disk at a time and waits until its successor has caught up, so such a value must survive.
+fn shared_copies<'r>(case: &Case, recording: &'r Recording, facts: &Facts<'_>) -> Vec<(&'r str, &'r StoredValue)> {
+    let steps = case.schedule.iter().filter(|step| loses_data(step.fault.family()));
+    let steps: Vec<Step> = steps.map(|step| recording.resolve_step(step)).collect();
+    let is_orderly = |step: &Step| step.fault.is_operation() && step.fault.targets().len() <= 1;
+    // Two high counts can consist of different increments.
+    if !steps.iter().all(is_orderly) || !case.dead.is_empty() || facts.schema.data_type == Some(DataType::Counter) {
+        return Vec::new();
     }
-    copies
+
+    // A restore loses what followed its backup, so both operations lose a value at the start of the step at the earliest.
+    let lost_at = |node: &str, stored_at: Duration| {
+        let is_on_node = |step: &&Step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts == [node]);
+        let later_steps =
+            steps.iter().filter(is_on_node).filter(|step| Duration::from_millis(step.ends_ms()) > stored_at);
+        later_steps.map(|step| Duration::from_millis(step.at_ms)).min().unwrap_or(Duration::MAX)
+    };
+
+    let mut periods: BTreeMap<(&str, &str), Vec<(&str, Range<Duration>)>> = BTreeMap::new();
+    let mut shared = Vec::new();
+    for copy in synced_copies(recording) {
+        let period = copy.synced_at..lost_at(copy.node, copy.stored_at);
+        let others = periods.entry((copy.key, &copy.value.text)).or_default();
+        let overlaps = |other: &Range<Duration>| other.start.max(period.start) < other.end.min(period.end);
+        if others.iter().any(|(node, other)| *node != copy.node && overlaps(other)) {
+            shared.push((copy.key, copy.value));
+        }
+        others.push((copy.node, period));
+    }
+    shared
 }
 
 fn has_copy(loss: &LostWrite<'_>, copies: &[(&str, &StoredValue)], facts: &Facts<'_>) -> bool {

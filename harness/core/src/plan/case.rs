@@ -8,6 +8,7 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use netsplit_checker::Checker;
+use netsplit_nemesis::family::Family;
 use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
 use netsplit_nemesis::{Cluster, Fault, NONE};
 use netsplit_runtime::net::Net;
@@ -89,7 +90,8 @@ impl Case {
         registry.check_supported(workload, system)?;
 
         limits::check_plan(&plan)?;
-        if let Some(reason) = find_unsupported_fault(&plan, registry.hooks(system)) {
+        let unsupported_fault = find_unsupported_fault(&plan, registry.hooks(system));
+        if let Some(reason) = unsupported_fault.or_else(|| find_unsupported_operation(&plan, system)) {
             return Err(BadConfig::Inconsistent(reason));
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes)).map_err(BadConfig::Inconsistent)?;
@@ -298,4 +300,19 @@ fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
         fault => node_kind.unsupported_reason(fault.family()),
     });
     reason.or_else(|| plan.deployment.find_undefined_name(&plan.schedule, &plan.nodes))
+}
+
+/// Returns the reason if an operation of `plan` could never complete.
+fn find_unsupported_operation(plan: &Plan, system: &System) -> Option<String> {
+    let has = |family: Family| plan.schedule.iter().any(|step| step.fault.family() == family.name());
+    if has(Family::Resize) && system.claim_under(&[Family::Resize.name()]).is_none() {
+        return Some(format!(
+            "`{}` cannot be resized, because it does not claim the fault `resize`; choose another nemesis or fault",
+            system.name
+        ));
+    }
+
+    let needs_every_node = [Family::Replace, Family::Restore, Family::Resize].into_iter().find(|family| has(*family));
+    let family = needs_every_node.filter(|_| !plan.dead.is_empty())?;
+    Some(format!("a `{}` cannot complete while nodes stay down; remove `--core`", family.name()))
 }

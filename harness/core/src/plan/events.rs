@@ -47,9 +47,11 @@ impl Plan {
     /// Moves the main phase, with its operations and faults, so that it starts at `start_ms`.
     pub fn move_main_phase(&mut self, start_ms: u64) {
         let op_times = self.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms);
-        let fault_times = self.schedule.iter_mut().map(|step| &mut step.at_ms);
+        // A step that adds nodes keeps its start at 0, so its end moves instead.
+        let fault_times =
+            self.schedule.iter_mut().map(|step| if step.adds_nodes() { &mut step.lasts_ms } else { &mut step.at_ms });
         for ms in op_times.chain(fault_times).chain([&mut self.length_ms]) {
-            *ms = ms.saturating_add(start_ms) - self.start_ms;
+            *ms = ms.saturating_add(start_ms).saturating_sub(self.start_ms);
         }
         self.start_ms = start_ms;
     }

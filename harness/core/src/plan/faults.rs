@@ -9,6 +9,7 @@ use netsplit_nemesis::family::Family;
 use netsplit_nemesis::hooks::generate_actions;
 use netsplit_nemesis::leader::LEADER;
 use netsplit_nemesis::message_faults::{DUPLICATION, REORDERING};
+use netsplit_nemesis::operations::drop_reckless_operations;
 use netsplit_nemesis::single_host::partition_from_clients;
 use netsplit_nemesis::swarm::{self, SWARM, SwarmMember};
 use netsplit_nemesis::target::sample_hosts;
@@ -227,9 +228,11 @@ impl FaultRequest<'_> {
     }
 }
 
-/// Returns whether default mixes and swarms have faults of `family`.
+/// Returns whether swarms and the main faults of a seed can have faults of `family`. A seed adds its operation separately.
 pub(super) fn is_mixed_by_default(registry: &Registry, family: &str) -> bool {
-    if registry.node_kind().settings().varies_default_mix {
+    if Family::is_operation(family) {
+        false
+    } else if registry.node_kind().settings().varies_default_mix {
         !Family::is_program_only(family)
     } else {
         !Family::is_implied(family)
@@ -270,6 +273,7 @@ pub fn generate_schedule(
     if let [host] = cluster.hosts().as_slice() {
         schedule = partition_from_clients(schedule, host);
     }
+    drop_reckless_operations(&mut schedule, cluster);
     number_steps(schedule)
 }
 

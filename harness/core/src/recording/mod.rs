@@ -33,21 +33,45 @@ pub fn format_timestamp(time: Duration) -> String {
     format!("{}.{:03} s", time.as_secs(), time.subsec_millis())
 }
 
-/// A node that did not respond to the final reads in time.
+/// A node that did not recover in time after the faults.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StuckNode {
     /// The name of the node.
     pub node: String,
     /// The time of the node's last successful response, in milliseconds. `None` if it had none.
     pub last_answer_ms: Option<u64>,
-    /// The error of the final read that was abandoned.
+    /// The error of the final read that was abandoned, or the state of the operation.
     pub reason: String,
+    /// What the node did not complete.
+    #[serde(default, skip_serializing_if = "StuckCause::is_final_read")]
+    pub cause: StuckCause,
+}
+
+/// The work that a [`StuckNode`] did not complete.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StuckCause {
+    /// The node did not respond to a final read.
+    #[default]
+    FinalRead,
+    /// A deploy, a replacement, a restore or a resize is waiting for the node.
+    Operation,
+}
+
+impl StuckCause {
+    /// Returns whether the cause is [`StuckCause::FinalRead`].
+    pub fn is_final_read(&self) -> bool {
+        *self == StuckCause::FinalRead
+    }
 }
 
 /// Formats a sentence that names the node, its last response and the error.
 impl fmt::Display for StuckNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} failed to recover: ", self.node)?;
+        if self.cause == StuckCause::Operation {
+            return f.write_str(&self.reason);
+        }
         match self.last_answer_ms {
             Some(ms) => write!(f, "its last successful response was at {}.{:03} s", ms / 1000, ms % 1000)?,
             None => write!(f, "no request to it ever succeeded")?,
@@ -121,9 +145,15 @@ impl Recording {
     /// with the actual host, because removing another fault could change which host that is.
     pub fn resolve_step(&self, step: &Step) -> Step {
         let Some(impact) = self.impacts.get(&step.id) else { return step.clone() };
+        if impact.is_skipped {
+            return Step { fault: step.fault.with_targets(Vec::new()), ..step.clone() };
+        }
         let Some(at_ms) = impact.begun_ms else { return step.clone() };
         let mut started_step = step.with_actual_start(at_ms);
         started_step.lasts_ms += impact.counts.get(OVERRUN_LABEL).unwrap_or(&0);
+        if let Some(ended_ms) = impact.ended_ms {
+            started_step.lasts_ms = ended_ms.saturating_sub(at_ms);
+        }
         if !step.fault.targets().iter().any(Target::is_message_endpoint) {
             return started_step;
         }

@@ -11,6 +11,7 @@ use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::Offer;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome, quiet};
 use rand::seq::IndexedRandom;
 use tokio::task::spawn_local;
@@ -18,6 +19,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use turmoil::Sim;
 
 use super::RunState;
+use super::operator::Operator;
 use super::progress::ProgressTracker;
 use super::readiness::wait_until_ready;
 use super::shared_history::{self, SharedHistory};
@@ -71,6 +73,7 @@ pub struct ClientTask {
     process_id: u64,
     client_count: usize,
     workload: &'static Workload,
+    operator: Operator,
     start_time: Instant,
 }
 
@@ -85,6 +88,7 @@ impl ClientTask {
             process_id: index as u64,
             client_count: state.case.scripts.len(),
             workload: state.case.workload,
+            operator: state.hosts.operator.clone(),
             start_time,
         }
     }
@@ -132,7 +136,7 @@ impl ClientTask {
                 if !self.client.prepare_setup(op).await {
                     break;
                 }
-                if self.invoke(&node.as_str().into(), op).await.is_ok() {
+                if self.invoke(&self.choose_node(plan, node).into(), op).await.is_ok() {
                     break;
                 }
                 sleep(RETRY_DELAY).await;
@@ -140,7 +144,7 @@ impl ClientTask {
         }
     }
 
-    /// Executes the script until the main phase ends.
+    /// Executes the script until the main phase ends, and then waits for the operator.
     pub async fn run_main_phase(&mut self, plan: &Plan, script: &[PlannedOp]) {
         // The events of a node share one copy of its name.
         let nodes: BTreeMap<&str, Arc<str>> =
@@ -149,14 +153,32 @@ impl ClientTask {
         for PlannedOp { at_ms, node, op } in script {
             sleep_until(self.instant_at(*at_ms)).await;
             if Instant::now() >= self.instant_at(plan.length_ms) {
-                return;
+                break;
             }
 
             if self.client.prepare(op).await {
                 // A failed operation is recorded in the history and is never retried.
-                let _recorded = self.invoke(&nodes[node.as_str()], op).await;
+                let _recorded = self.invoke(&nodes[self.choose_node(plan, node)], op).await;
             }
         }
+
+        let deadline = self.instant_at(plan.settled_ms() + plan.recovery_ms);
+        while self.operator.has_work() && Instant::now() + RETRY_DELAY < deadline {
+            sleep(RETRY_DELAY).await;
+        }
+    }
+
+    /// Returns the `planned` node, or the next node if the operator has taken it out of service. Any node can serve a link,
+    /// but the requests of other workloads may be about the node that gets them.
+    fn choose_node<'p>(&self, plan: &'p Plan, planned: &'p str) -> &'p str {
+        if !self.workload.needs.contains(&Offer::Links) || self.operator.is_in_service(planned) {
+            return planned;
+        }
+
+        let nodes = plan.deployment.client_facing_nodes(&plan.nodes);
+        let later_nodes = plan.nodes.iter().cycle().skip_while(|node| *node != planned).take(plan.nodes.len());
+        let mut candidates = later_nodes.filter(|node| nodes.contains(node));
+        candidates.find(|node| self.operator.is_in_service(node)).map_or(planned, String::as_str)
     }
 
     /// Returns this client's share of the final reads, each with its node.

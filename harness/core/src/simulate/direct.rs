@@ -16,6 +16,7 @@ use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_workloads::{Op, outcome};
 use turmoil::{Builder, Sim};
 
+use super::operator::Operator;
 use crate::plan::to_millis;
 use crate::recording::EarlyTermination;
 use crate::registry::{Registry, UnknownNameError};
@@ -97,10 +98,10 @@ pub fn drive(
         let machines = BareMachines(LinkConditions::without_faults(seed));
         let mut injector = Injector::new(cluster, BTreeMap::new(), machines, FaultImpacts::default());
         let length_ms = to_millis(config.length);
+        let operator = Operator::default();
         let mut fault_queue = FaultQueue::new(&schedule, length_ms, length_ms);
         loop {
-            let now_ms = to_millis(sim.elapsed());
-            apply_due_faults(&mut sim, &mut fault_queue, now_ms, &mut injector, &history_writer);
+            apply_due_faults(&mut sim, &mut fault_queue, &mut injector, &operator, &history_writer);
             let step_result = sim.step();
             panics::check_no_panic()?;
             match step_result {

@@ -1,17 +1,22 @@
 //! The hosts of a run: the nodes and Redis, and their simulated machines, which persist across process restarts.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::sync::Arc;
 
-use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
+use futures::FutureExt;
+use futures::future::select;
+use netsplit_nemesis::inject::{FaultImpacts, Machine, Machines, ProgramFaultEvent, ThreadControl};
 use netsplit_nemesis::{Fault, Step};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
 use netsplit_runtime::net::tcp::{Kernel, boot};
 use netsplit_runtime::node::clock::{Clock, START_TIME};
-use netsplit_runtime::node::disk::{DiskFault, SimulatedDisk};
+use netsplit_runtime::node::disk::{Backup, DiskFault, SimulatedDisk};
+use netsplit_runtime::node::lifecycle::StartReason;
+use netsplit_runtime::node::lifecycle::operated::receive_member_lists;
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::process::Process;
@@ -22,8 +27,10 @@ use netsplit_runtime::system::parameters::{Parameters, Value};
 use turmoil::Sim;
 
 use super::connection_faults::ConnectionFaults;
+use super::operator::{GracefulStops, Operator};
 use super::supervisor::Supervisor;
 use crate::plan::case::Case;
+use crate::plan::{CLIENTS, to_millis};
 use crate::recording::log_capture;
 
 /// The secret that the nodes of a run share.
@@ -43,10 +50,15 @@ pub struct Hosts {
     pub(super) recorder: Recorder,
     pub(super) monitor: InvariantMonitor,
     pub(super) supervisor: Supervisor,
+    pub(super) operator: Operator,
+    graceful_stops: GracefulStops,
+    /// The last copy of each host's disk.
+    backups: Rc<RefCell<BTreeMap<String, Backup>>>,
+    is_resized: bool,
 }
 
 impl Hosts {
-    pub(super) fn new(case: &Case) -> Hosts {
+    pub(super) fn new(case: &Case, impacts: FaultImpacts) -> Hosts {
         let mut machines = BTreeMap::new();
         for host in case.cluster().hosts() {
             let machine = Machine {
@@ -61,6 +73,7 @@ impl Hosts {
             machines.insert(host, machine);
         }
 
+        let monitor = InvariantMonitor::default();
         Hosts {
             machines,
             link_conditions: LinkConditions::without_faults(case.seed).with_kernels(),
@@ -69,8 +82,12 @@ impl Hosts {
             timeout_scale: case.node_timeout_scale(),
             parameters: node_parameters(case),
             recorder: Recorder::default(),
-            monitor: InvariantMonitor::default(),
+            operator: Operator::new(case, impacts, monitor.clone()),
+            monitor,
             supervisor: Supervisor::default(),
+            graceful_stops: GracefulStops::default(),
+            backups: Rc::default(),
+            is_resized: case.schedule.iter().any(|step| matches!(step.fault, Fault::Leave { .. })),
         }
     }
 
@@ -78,6 +95,13 @@ impl Hosts {
     pub fn net(&self, host: &str) -> Net {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
             .with_timeout_scale(self.timeout_scale)
+    }
+
+    /// Returns a function that tells why a process on `host` would start at the time of the call.
+    pub fn start_reason_of(&self, host: &str) -> impl Fn() -> StartReason + use<> {
+        let operator = self.operator.clone();
+        let host = host.to_owned();
+        move || operator.start_reason(&host)
     }
 
     /// Returns the simulated disk of each host.
@@ -94,6 +118,8 @@ impl Hosts {
         let monitor = self.monitor.clone();
         let machine = self.machines[name].clone();
         let supervisor = self.supervisor.clone();
+        let operator = self.operator.clone();
+        let is_resized = self.is_resized;
         let parameters = self.parameters;
         let seed = case.seed;
         let system = case.system;
@@ -112,12 +138,18 @@ impl Hosts {
                 clock: machine.clock.clone(),
                 net: net.clone(),
                 board: monitor.clone(),
+                lifecycle: operator.start_process(&id),
             };
 
             monitor.record_process_reset(&id);
             let gate = machine.pause_gate.clone();
             let process = Process::for_node(&node, gate.clone(), log_capture::time_between_steps());
-            process.run(supervisor.clone().supervise(id.to_string(), gate, (system.start)(node)))
+            let mut main_task = (system.start)(node.clone());
+            if is_resized {
+                main_task =
+                    Box::pin(select(main_task, Box::pin(receive_member_lists(node))).map(|end| end.factor_first().0));
+            }
+            process.run(supervisor.clone().supervise(id.to_string(), gate, main_task))
         });
     }
 
@@ -162,6 +194,12 @@ impl Hosts {
 
     /// Registers a host that no fault stops. The simulation ends when all such hosts have finished their `task`.
     pub fn start_client(&self, sim: &mut Sim<'_>, name: &str, task: impl Future<Output = turmoil::Result> + 'static) {
+        let operator =
+            (self.is_resized && name == CLIENTS).then(|| self.operator.clone().send_member_lists(self.net(name)));
+        let task = async move {
+            let _operator_task = operator.map(tokio::task::spawn_local);
+            task.await
+        };
         sim.client(name, boot(self.kernel(name), || task));
     }
 
@@ -203,12 +241,25 @@ impl Machines for Hosts {
         self.machines.get(host).map_or(0, |machine| machine.disk.wipe() as u64)
     }
 
+    fn back_up(&mut self, host: &str) {
+        if let Some(machine) = self.machines.get(host) {
+            self.backups.borrow_mut().insert(host.to_owned(), machine.disk.back_up());
+        }
+    }
+
+    fn restore(&mut self, host: &str) {
+        if let Some(backup) = self.backups.borrow_mut().remove(host) {
+            self.machines[host].disk.restore(backup);
+        }
+    }
+
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
         self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
     }
 
     fn begin_program_fault(&mut self, step: &Step, hosts: &[String]) {
         self.connection_faults.begin(step, hosts, self.machines.keys());
+        self.graceful_stops.begin(step, hosts, to_millis(log_capture::time_between_steps()));
 
         let Fault::Exec { command, .. } = &step.fault else { return };
         for process in hosts.iter().filter_map(|host| Process::on_host(host)) {
@@ -220,11 +271,17 @@ impl Machines for Hosts {
 
     fn end_program_fault(&mut self, step_id: u32) {
         self.connection_faults.end(step_id);
+        self.graceful_stops.end(step_id);
+    }
+
+    fn is_shutting_down(&self, step_id: u32) -> bool {
+        self.graceful_stops.is_shutting_down(step_id)
     }
 
     fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
         let mut events = self.connection_faults.poll(&self.link_conditions);
         events.append(&mut self.started_actions);
+        events.extend(self.graceful_stops.poll(to_millis(log_capture::time_between_steps())));
         events
     }
 }

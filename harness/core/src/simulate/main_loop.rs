@@ -65,7 +65,7 @@ pub(super) fn run_main_loop<D: Driver>(
         }
 
         handle_exits(sim, state, &mut injector, driver);
-        apply_due_faults(sim, &mut fault_queue, now_ms, &mut injector, &state.history);
+        apply_due_faults(sim, &mut fault_queue, &mut injector, &state.hosts.operator, &state.history);
 
         // TCP can back off for two minutes. A lost request must not arrive in the middle of the final reads.
         if (plan.length_ms..plan.length_ms + plan.tick_ms).contains(&now_ms) {

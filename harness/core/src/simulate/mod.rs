@@ -10,6 +10,7 @@
 //! | [`main_loop`], `fault_queue` | Steps the simulation, and starts and ends faults between steps |
 //! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
 //! | [`dependencies`], `interpose` | Give the run's seed and clocks to code that does not know about netsplit |
+//! | `operator` | Deploys, replaces, restores and resizes, one operation at a time |
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `watchdog` | Ends a run in which a task never yields |
 //! | `panics` | Catches panics in node code and reports them as findings |
@@ -26,6 +27,7 @@ pub mod hosts;
 #[cfg(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu"))]
 mod interpose;
 pub mod main_loop;
+mod operator;
 pub mod panics;
 pub mod progress;
 mod readiness;
@@ -44,7 +46,7 @@ use turmoil::Sim;
 
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
-pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log};
+pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckCause, StuckNode, error_kinds, log};
 pub use error::{ErrorScope, SimulationError, UnfinishedRun};
 use hosts::Hosts;
 use main_loop::Driver;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use netsplit_runtime::net::message_log::now;
 
 use crate::plan::{Plan, to_millis};
-use crate::recording::StuckNode;
+use crate::recording::{StuckCause, StuckNode};
 
 /// Tracks when each node last responded, and whether it failed a final read. Clones share their data.
 #[derive(Clone, Default)]
@@ -59,7 +59,7 @@ impl ProgressTracker {
         let to_stuck_node = |node: &String| {
             let reason = progress.final_read_errors.get(node.as_str())?.clone();
             let last_answer_ms = progress.last_response_ms.get(node.as_str()).copied();
-            Some(StuckNode { node: node.clone(), last_answer_ms, reason })
+            Some(StuckNode { node: node.clone(), last_answer_ms, reason, cause: StuckCause::FinalRead })
         };
         plan.nodes.iter().filter_map(to_stuck_node).collect()
     }

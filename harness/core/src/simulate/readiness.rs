@@ -21,7 +21,8 @@ pub(super) async fn wait_until_ready(RunState { case, hosts, history, .. }: &Run
     };
 
     // A node that uses only UDP or turmoil's own sockets never listens, and must still get requests before the first fault.
-    let first_fault_ms = case.schedule.iter().map(|step| step.at_ms).min().unwrap_or(u64::MAX);
+    let faults = case.schedule.iter().filter(|step| !step.adds_nodes());
+    let first_fault_ms = faults.map(|step| step.at_ms).min().unwrap_or(u64::MAX);
     let is_listening = |host: &String| hosts.kernel(host).is_some_and(|kernel| kernel.serves_clients());
     wait_until(&|| hosts.machines.keys().all(is_listening), first_fault_ms / 2).await;
 

@@ -36,13 +36,14 @@ pub struct RunState {
 impl RunState {
     /// Creates the hosts of `case` without starting them.
     pub fn new(case: Case) -> RunState {
+        let impacts = FaultImpacts::default();
         RunState {
-            hosts: Hosts::new(&case),
+            hosts: Hosts::new(&case, impacts.clone()),
             history: SharedHistory::for_plan(&case),
             case: Rc::new(case),
             progress: ProgressTracker::default(),
             log: SharedLog::default(),
-            impacts: FaultImpacts::default(),
+            impacts,
         }
     }
 
@@ -116,7 +117,11 @@ impl RunState {
 
         match end {
             Ok(duration) => {
-                recording.stuck = self.progress.stuck_nodes(&self.case);
+                // An unfinished operation explains why its nodes fail their final reads.
+                recording.stuck = self.hosts.operator.stuck_nodes();
+                let mut unanswering_nodes = self.progress.stuck_nodes(&self.case);
+                unanswering_nodes.retain(|other| recording.stuck.iter().all(|stuck| stuck.node != other.node));
+                recording.stuck.extend(unanswering_nodes);
                 add_exit_reasons(&mut recording.stuck, &recording.exits, self.case.length_ms, stopped_hosts);
                 recording.simulated = duration;
             }

@@ -29,6 +29,7 @@ pub const FAULT_ALIASES: &[(&str, &str)] = &[
     ("corrupt", "corruption"),
     ("power-failure", "power-loss"),
     ("disk-loss", "amnesia"),
+    ("membership", "resize"),
     ("fsync-failure", "failed-sync"),
     ("bitflip", "bit-flip"),
 ];

@@ -27,6 +27,8 @@ pub struct Bug {
     pub nemesis: &'static str,
     /// The anomalies that the bug causes. Any one of them counts as a detection.
     pub anomalies: &'static [&'static str],
+    /// The number of nodes, if the default number hides the bug.
+    pub nodes: Option<usize>,
 }
 
 impl Bug {
@@ -44,9 +46,17 @@ impl Bug {
         self.anomalies.contains(&signature.anomaly.as_str())
     }
 
+    /// Returns `true` if the correct implementation claims to tolerate the bug's nemeses.
+    pub fn twin_claims_the_faults(&self, registry: &Registry) -> Result<bool, UnknownNameError> {
+        let nemeses = registry.parse_nemesis_list(self.nemesis)?;
+        let families: Vec<&str> = nemeses.iter().flat_map(|nemesis| nemesis.families).copied().collect();
+        Ok(registry.system(self.twin)?.claim_under(&families).is_some())
+    }
+
     /// Returns the cell of the buggy variant and the cell of the correct implementation.
     pub fn cells(&self) -> [Cell; 2] {
-        [self.system, self.twin].map(|system| Cell::new(system, self.workload, self.nemesis))
+        let parameters = self.nodes.map_or_default(|count| format!(":nodes={count}"));
+        [self.system, self.twin].map(|system| Cell::new(&format!("{system}{parameters}"), self.workload, self.nemesis))
     }
 
     /// Returns the first signature that counts as a detection of this bug.
@@ -94,8 +104,9 @@ const fn nth_bug(mut index: usize) -> Option<Bug> {
     let mut flaws = FLAWS;
     while let [flaw, rest @ ..] = flaws {
         if index < flaw.triggers.len() {
-            let Trigger { workload, nemesis, anomalies, .. } = flaw.triggers[index];
-            return Some(Bug { system: flaw.variant.name, twin: flaw.correct_system, workload, nemesis, anomalies });
+            let Trigger { workload, nemesis, anomalies, nodes, .. } = flaw.triggers[index];
+            let (system, twin) = (flaw.variant.name, flaw.correct_system);
+            return Some(Bug { system, twin, workload, nemesis, anomalies, nodes });
         }
         index -= flaw.triggers.len();
         flaws = rest;

@@ -132,13 +132,20 @@ fn display_row(row: Row<'_>) -> [String; 8] {
     [
         row.text("bug").into(),
         row.text("twin").into(),
-        format!("{}, {}", row.text("workload"), row.text("nemesis").replace(',', "+")),
+        format_test(row),
         format_anomaly(row),
         format!("{} of {}", row.text("found"), row.text("seeds")),
         format_seeds_needed(row),
         example,
         false_positives,
     ]
+}
+
+/// Formats the workload and the faults, and the number of nodes unless it is the default.
+fn format_test(row: Row<'_>) -> String {
+    let nodes = BUGS.iter().find(|bug| is_row_for(row, bug)).and_then(|bug| bug.nodes);
+    let nodes = nodes.map_or_default(|count| format!(", {count} nodes"));
+    format!("{}, {}{nodes}", row.text("workload"), row.text("nemesis").replace(',', "+"))
 }
 
 /// Formats the first anomaly that detected the bug, or lists the expected anomalies if the bug was missed.
@@ -257,7 +264,8 @@ const METHOD_DESCRIPTION: &str = "\
   enough.
 - **smallest example**: The size of the first failing run after shrinking. An example is minimal if removing any single
   fault or operation makes the failure disappear.
-- **false positives**: The number of runs in which the correct implementation failed a check.
+- **false positives**: The number of runs in which the correct implementation failed a check. Under faults that it does
+  not claim to tolerate, only the anomalies of the bug count.
 ";
 
 #[cfg(test)]
@@ -277,6 +285,7 @@ mod tests {
         BugResult::from_runs(
             sample_bug(bug_index),
             &SignaturesByCell::from(sample_bug(bug_index).cells().map(|cell| (cell, vec![Vec::new(); 6]))),
+            true,
         )
     }
 

@@ -7,7 +7,8 @@
 //!
 //! A variant and its correct implementation run with the same seeds, so they get the same operations at the same times
 //! and similar faults. A bug is *detected* if a run violates the variant's claim with one of the bug's expected
-//! anomalies. Any finding in a run of the correct implementation is a *false positive*.
+//! anomalies. Any finding in a run of the correct implementation is a *false positive*. If that implementation does not
+//! claim to tolerate the faults, it may lose data, so only the bug's anomalies are false positives.
 
 pub mod bugs;
 pub mod describe;
@@ -45,7 +46,8 @@ pub fn test_seeds(
         }
     }
 
-    let mut result = BugResult::from_runs(bug, runs);
+    let is_claimed = bug.twin_claims_the_faults(registry).map_err(|error| SweepError::Plan(error.into()))?;
+    let mut result = BugResult::from_runs(bug, runs, is_claimed);
     for (seed, _) in result.first.iter_mut().chain(&mut result.alarms.1) {
         *seed += seeds.start;
     }
@@ -70,8 +72,9 @@ pub struct BugResult {
 }
 
 impl BugResult {
-    /// Computes the result from the runs of `bug` and of its correct implementation.
-    pub fn from_runs(bug: Bug, runs: &SignaturesByCell) -> BugResult {
+    /// Computes the result from the runs of `bug` and of its correct implementation. For `is_claimed`, see
+    /// [`Bug::twin_claims_the_faults`].
+    pub fn from_runs(bug: Bug, runs: &SignaturesByCell, is_claimed: bool) -> BugResult {
         let [buggy_runs, correct_runs] = bug.cells().map(|cell| runs[&cell].as_slice());
         let detections: Vec<Option<Signature>> =
             buggy_runs.iter().map(|signatures| bug.find_detection(signatures)).collect();
@@ -79,8 +82,10 @@ impl BugResult {
             (0..).zip(detections).find_map(|(seed, signature)| Some((seed, signature.clone()?)))
         };
         let hits: Vec<bool> = detections.iter().map(Option::is_some).collect();
-        let false_positives: Vec<Option<Signature>> =
-            correct_runs.iter().map(|signatures| signatures.first().cloned()).collect();
+        let find_false_positive = |signatures: &Vec<Signature>| {
+            if is_claimed { signatures.first().cloned() } else { bug.find_detection(signatures) }
+        };
+        let false_positives: Vec<Option<Signature>> = correct_runs.iter().map(find_false_positive).collect();
         let count_findings = |detections: &[Option<Signature>]| detections.iter().flatten().count() as u64;
         BugResult {
             bug,
@@ -176,7 +181,7 @@ pub fn shrink_example(
 mod tests {
     use super::*;
 
-    const BUG: Bug = Bug { system: "a", twin: "b", workload: "w", nemesis: "n", anomalies: &["lost"] };
+    const BUG: Bug = Bug { system: "a", twin: "b", workload: "w", nemesis: "n", anomalies: &["lost"], nodes: None };
 
     fn signatures_with(anomaly: &str) -> Vec<Signature> {
         vec![Signature { system: "a".into(), checker: "c".into(), anomaly: anomaly.into() }]
@@ -184,7 +189,15 @@ mod tests {
 
     fn bug_result(buggy_runs: Vec<Vec<Signature>>, correct_runs: Vec<Vec<Signature>>) -> BugResult {
         let [buggy_cell, correct_cell] = BUG.cells();
-        BugResult::from_runs(BUG, &SignaturesByCell::from([(buggy_cell, buggy_runs), (correct_cell, correct_runs)]))
+        let runs = SignaturesByCell::from([(buggy_cell, buggy_runs), (correct_cell, correct_runs)]);
+        BugResult::from_runs(BUG, &runs, true)
+    }
+
+    #[test]
+    fn under_unclaimed_faults_only_the_anomalies_of_the_bug_are_false_positives() {
+        let correct_runs = vec![signatures_with("stale-read"), signatures_with("lost")];
+        let runs = SignaturesByCell::from(BUG.cells().map(|cell| (cell, correct_runs.clone())));
+        assert_eq!([true, false].map(|is_claimed| BugResult::from_runs(BUG, &runs, is_claimed).alarms.0), [2, 1]);
     }
 
     #[test]

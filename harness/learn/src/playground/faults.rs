@@ -43,6 +43,9 @@ impl<'a> ActiveFault<'a> {
             Fault::Crash { .. } => "✕ crashed",
             Fault::PowerLoss { .. } => "✕ no power",
             Fault::Amnesia { .. } => "✕ disk lost",
+            Fault::Replace { .. } => "✕ being replaced",
+            Fault::Restore { .. } => "backed up",
+            Fault::Leave { .. } => "not a member",
             Fault::Pause { .. } => "paused",
             Fault::Skew { clock: Skew::Jump(ms), .. } if ms % 1000 == 0 => {
                 return Some(format!("wrong clock ({:+} s)", ms / 1000));

@@ -195,7 +195,7 @@ impl<'a> HostHistory<'a> {
         Some(match self.replica.durability(place, at) {
             Durability::Memory if !families.is_empty() => Storage::LostMemory,
             Durability::Memory => Storage::Memory,
-            _ if families.contains(&"amnesia") => Storage::LostDisk,
+            _ if families.contains(&"amnesia") || families.contains(&"replace") => Storage::LostDisk,
             Durability::Unsynced if families.contains(&"power-loss") => Storage::LostUnsynced,
             Durability::Unsynced => Storage::Unsynced,
             Durability::Synced => Storage::Synced,

@@ -20,7 +20,7 @@ pub(crate) fn implied_families(listed_families: &[&str], is_default: bool) -> Ve
         _ => false,
     };
 
-    let candidates = std::iter::once(Family::Connection).chain(Family::PROGRAM_ONLY);
+    let candidates = [Family::Connection, Family::Stop].into_iter().chain(Family::PROGRAM_ONLY);
     candidates.filter(|family| is_implied(*family) && !is_listed(*family)).map(Family::name).collect()
 }
 

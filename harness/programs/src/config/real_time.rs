@@ -19,6 +19,7 @@ fn needs_engine(family: Family) -> bool {
             | Family::BitFlip
             | Family::Interleave
             | Family::Stop
+            | Family::Restore
             | Family::KillChild
             | Family::Command
             | Family::Upgrade

@@ -129,7 +129,13 @@ impl Disturbances {
             Some(Fault::Disk { trouble: DiskFaultKind::Slow(_), .. } | Fault::PowerLoss { .. }) => {
                 disturbance.hosts.iter().any(|target| target == host)
             }
-            Some(Fault::Disk { .. } | Fault::Amnesia { .. } | Fault::FlipBit { .. }) => true,
+            Some(
+                Fault::Disk { .. }
+                | Fault::Amnesia { .. }
+                | Fault::Replace { .. }
+                | Fault::Restore { .. }
+                | Fault::FlipBit { .. },
+            ) => true,
             _ => false,
         })
     }

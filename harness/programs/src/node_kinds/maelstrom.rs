@@ -62,7 +62,7 @@ impl NodeKind for MaelstromNodes<'_> {
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
-        if Family::is_program_only(family) || family == Family::Connection.name() {
+        if Family::is_implied(family) {
             return Some(format!("`{family}` faults do not apply to Maelstrom nodes; choose another nemesis or fault"));
         }
         self.cluster.unsupported_reason(family)

@@ -91,6 +91,9 @@ impl Targeting {
             | Fault::Crash { .. }
             | Fault::PowerLoss { .. }
             | Fault::Amnesia { .. }
+            | Fault::Replace { .. }
+            | Fault::Restore { .. }
+            | Fault::Leave { .. }
             | Fault::Pause { .. }
             | Fault::Interleave { .. }
             | Fault::Skew { .. }

@@ -341,6 +341,8 @@ pub(crate) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, n
         }
         ("crash", _) => format!("{hosts} {verb} killed at {from} and restarted at {to}."),
         ("amnesia", _) => format!("{hosts} {verb} killed at {from} and restarted with an empty disk at {to}."),
+        ("replace", _) => format!("{hosts} {verb} lost at {from} and replaced with an empty host at {to}."),
+        ("restore", _) => format!("{hosts} {verb} backed up at {from} and restarted from that backup at {to}."),
         ("stop", _) => format!("{hosts} received a stop signal at {from} and restarted at {to}."),
         ("kill-child", _) => format!("A child process on {hosts} was killed at {from}."),
         _ if step.fault.acts_on_program() => {

@@ -46,6 +46,9 @@ pub enum ProgramError {
         /// A description of the program's exit, or its last log lines.
         log: String,
     },
+    /// The disk of this node is too large for a `restore` fault.
+    #[error("cannot back up node `{0}`: its files exceed 2 GiB. Store less data, or choose another nemesis")]
+    BackupTooLarge(String),
     /// A node's file could not be written.
     #[error("cannot write the file `{name}` for node `{node}`: {reason}")]
     File {

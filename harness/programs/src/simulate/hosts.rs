@@ -45,8 +45,12 @@ impl ProgramHosts {
         let Some((programs, node_index)) = self.find_program(host) else { return false };
         let programs = programs.clone();
         let net = self.state.hosts.net(host);
+        let start_reason = self.state.hosts.start_reason_of(host);
 
-        self.state.hosts.start_process(sim, host, move || Box::pin(programs.clone().run_node(node_index, net.clone())));
+        self.state.hosts.start_process(sim, host, move || {
+            programs.set_start_reason(node_index, start_reason());
+            Box::pin(programs.clone().run_node(node_index, net.clone()))
+        });
         true
     }
 
@@ -104,6 +108,20 @@ impl Machines for ProgramHosts {
         }
     }
 
+    fn back_up(&mut self, host: &str) {
+        match self.find_program(host) {
+            Some((programs, node_index)) => programs.back_up_disk(node_index),
+            None => self.state.hosts.back_up(host),
+        }
+    }
+
+    fn restore(&mut self, host: &str) {
+        match self.find_program(host) {
+            Some((programs, node_index)) => programs.restore_disk(node_index),
+            None => self.state.hosts.restore(host),
+        }
+    }
+
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
         match self.find_program(host) {
             Some((programs, node_index)) => programs.flip_bit(node_index, at_permille, bit),
@@ -132,7 +150,10 @@ impl Machines for ProgramHosts {
     }
 
     fn is_shutting_down(&self, step_id: u32) -> bool {
-        self.programs.as_ref().is_some_and(|programs| programs.is_shutting_down(step_id))
+        match self.connection_owner() {
+            Some(programs) => programs.is_shutting_down(step_id),
+            None => self.state.hosts.is_shutting_down(step_id),
+        }
     }
 
     fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {

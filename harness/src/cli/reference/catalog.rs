@@ -46,7 +46,8 @@ fn system_entry(system: &System) -> String {
 
 fn variant_entry(system: &System) -> String {
     let bug = BUGS.iter().find(|bug| bug.system == system.name).expect("every buggy variant is in `BUGS`");
-    format!("`{}` (`{}`, `{}`): {}.", system.name, bug.workload, bug.nemesis.replace(',', "+"), system.about)
+    let nodes = bug.nodes.map_or_default(|count| format!(", {count} nodes"));
+    format!("`{}` (`{}`, `{}`{nodes}): {}.", system.name, bug.workload, bug.nemesis.replace(',', "+"), system.about)
 }
 
 fn nemesis_entry(nemesis: &Nemesis) -> String {

@@ -1,6 +1,6 @@
 //! `netsplit run --exhaustive`: tries every placement of one fault, and reports a run that fails.
 
-use netsplit_core::exhaustive::placements::{FAMILIES, supported_families};
+use netsplit_core::exhaustive::placements::{all_families, supported_families};
 use netsplit_core::exhaustive::{self, Attempt, Search, SearchError};
 use netsplit_core::judge::Overall;
 use netsplit_core::judge::assessment::Assessment;
@@ -112,9 +112,10 @@ fn print_header(search: &Search, case: &Case) {
 }
 
 fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdict: Overall) {
-    let groups = runs.chunk_by(|a, b| a.attempt.fault == b.attempt.fault);
+    let (pairs, single_faults): (Vec<_>, Vec<_>) = runs.iter().partition(|run| run.attempt.second_fault.is_some());
+    let groups = single_faults.chunk_by(|a, b| a.attempt.fault == b.attempt.fault);
     let results: Vec<&AttemptResult<'_>> =
-        groups.filter_map(|runs| runs.iter().max_by_key(|run| (run.verdict, run.stops_service))).collect();
+        groups.filter_map(|runs| runs.iter().copied().max_by_key(|run| (run.verdict, run.stops_service))).collect();
     let (without_fault, placements) = results.split_first().expect("a search has a run");
 
     let mut assessment = Assessment::default();
@@ -125,7 +126,7 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
     let mut rows = vec![("no fault".to_owned(), without_fault.verdict.label().to_owned())];
     let mut left_out: Vec<String> =
         search.untried_features().iter().map(|offer| offer.description().to_owned()).collect();
-    for family in FAMILIES {
+    for family in all_families() {
         let mut of_family = placements.to_vec();
         of_family.retain(|run| run.attempt.fault.is_some_and(|fault| fault.family() == family));
         if !of_family.is_empty() {
@@ -135,12 +136,18 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
             left_out.push(format!("{family} faults (not claimed)"));
         }
     }
+    if !pairs.is_empty() {
+        rows.push(("pairs".to_owned(), describe_family(&pairs)));
+    }
     print_rows(&rows);
     print_rows(&assessment_text::rows(&assessment));
     print_info("");
 
-    let count = format!("{} of one fault", format_count(placements.len(), "placement"));
-    let failed_count = placements.iter().filter(|run| run.verdict == verdict).count();
+    let mut count = format!("{} of one fault", format_count(placements.len(), "placement"));
+    if !pairs.is_empty() {
+        count = format!("{count} and {} of an operation with a fault", format_count(pairs.len(), "pair"));
+    }
+    let failed_count = placements.iter().chain(&pairs).filter(|run| run.verdict == verdict).count();
     let label = || assessment_text::verdict(&assessment, verdict);
     let sentence = match verdict {
         Overall::Valid => format!("valid: no violation in {count}"),
@@ -151,6 +158,10 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
 
     let skipped_count = search.placements.faults.len() - placements.len();
     let untried_count = search.placements.left_out + skipped_count as u128;
+    let untried_pair_count = search.pairs.left_out + search.pairs.tried.len() - pairs.len();
+    if untried_pair_count > 0 {
+        left_out.insert(0, format!("{} of an operation with a fault", format_count(untried_pair_count, "pair")));
+    }
     if untried_count > 0 {
         left_out.insert(0, format!("{untried_count} more placements"));
     }
@@ -160,9 +171,11 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
     print_info("");
 
     let to_json = |run: &&AttemptResult<'_>| json!({ "fault": run.attempt.fault, "verdict": run.verdict, "stops_service": run.stops_service });
+    let pair_to_json = |run: &&AttemptResult<'_>| json!({ "operation": run.attempt.fault, "fault": run.attempt.second_fault, "verdict": run.verdict });
     let document = json!({
         "system": case.system.name, "seed": case.seed, "verdict": verdict, "exit_code": verdict.exit_code(),
-        "placements": placements.iter().map(to_json).collect::<Vec<_>>(), "not_tried": left_out, "assessment": assessment,
+        "placements": placements.iter().map(to_json).collect::<Vec<_>>(),
+        "pairs": pairs.iter().map(pair_to_json).collect::<Vec<_>>(), "not_tried": left_out, "assessment": assessment,
     });
     output::emit_json("search", &document);
 }
@@ -178,7 +191,8 @@ fn describe_family(placements: &[&AttemptResult<'_>]) -> String {
         Overall::Valid if stop_count > 0 => format!("{total} valid, but the service stops in {stop_count}"),
         Overall::Valid => format!("{total} valid"),
         verdict => {
-            let example = worst.attempt.fault.map_or_default(Fault::to_string);
+            let faults = [worst.attempt.fault, worst.attempt.second_fault].into_iter().flatten();
+            let example = faults.map(Fault::to_string).collect::<Vec<_>>().join(", and ");
             format!("{count} of {total} {}, such as: {example}", verdict.label())
         }
     }

@@ -18,6 +18,12 @@ impl Exploration {
         let families = choose_families(&sample, self.named_faults.as_deref())?;
 
         let search = Search::new(&self.config, &workloads, &families, &generate)?;
+        if search.pairs.left_out > 0 {
+            print_warning(&format!(
+                "the search leaves out {} pairs of an operation with a fault",
+                search.pairs.left_out
+            ));
+        }
         if search.placements.left_out > 0 {
             print_warning(&format!("the search leaves out {} placements", search.placements.left_out));
         }

@@ -18,12 +18,14 @@ use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 
+use super::drain::OpenRequests;
 use crate::causes::StreamCauses;
 use crate::net::call::CallError;
 use crate::net::{Backend, Net, Stream, browser_guard};
+use crate::node::process::Process;
 use crate::node::{HTTP_PORT, NodeError, spawn};
 
-/// Serves `router` on [`HTTP_PORT`] until the host is stopped.
+/// Serves `router` on [`HTTP_PORT`] until the host is stopped. After a stop signal, the node completes its requests first.
 pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
     let listener = net.listen(HTTP_PORT).await?;
     let router = match net.index_page.clone() {
@@ -31,13 +33,17 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
         None => router,
     };
 
+    let open_requests = OpenRequests::default();
+    if let Some(node) = Process::current().as_ref().and_then(|process| process.node.as_ref()) {
+        node.lifecycle.before_stop(open_requests.clone().drain(net.timeout_scale()));
+    }
     loop {
-        spawn(serve_connection(listener.accept().await?, router.clone()));
+        spawn(serve_connection(listener.accept().await?, router.clone(), open_requests.clone()));
     }
 }
 
 /// Serves the requests of one connection.
-pub(crate) async fn serve_connection(stream: Stream, router: Router) {
+pub(crate) async fn serve_connection(stream: Stream, router: Router, open_requests: OpenRequests) {
     let router = match &stream.net.backend {
         // Only `netsplit serve` has an address book. Its nodes call each other by name.
         Backend::Real(Some(addresses)) => {
@@ -45,7 +51,7 @@ pub(crate) async fn serve_connection(stream: Stream, router: Router) {
         }
         _ => router,
     };
-    let service = traced_service(&stream, router);
+    let service = traced_service(&stream, router, open_requests);
     let mut server = hyper::server::conn::http1::Builder::new();
     // The `Date` header reads the real clock.
     server.auto_date_header(stream.net.is_real());
@@ -59,6 +65,7 @@ pub(crate) async fn serve_connection(stream: Stream, router: Router) {
 fn traced_service(
     stream: &Stream,
     router: Router,
+    open_requests: OpenRequests,
 ) -> impl Service<Request<Incoming>, Response = axum::response::Response, Error = Infallible, Future: Send> + use<> {
     let router = TowerToHyperService::new(router);
     let causes = stream.causes();
@@ -69,7 +76,9 @@ fn traced_service(
         parents.in_scope(|| tracing::debug!("receives {} {} from {peer}", request.method(), request.uri()));
 
         let causes = causes.clone();
+        let open_request = open_requests.open();
         let response = router.call(request).inspect_ok(move |response| {
+            drop(open_request);
             tracing::debug!("responds with {}", response.status());
             causes.write_for_current_task();
         });

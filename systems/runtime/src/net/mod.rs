@@ -29,6 +29,7 @@ pub mod conditions;
 pub mod contents;
 pub mod datagram;
 pub(crate) mod debug_log;
+pub(crate) mod drain;
 pub(crate) mod frame;
 pub mod http;
 pub mod http_client;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`disk`], [`journal`] | A host's disk, and durable records stored on it |
 //! | [`clock`], [`rng`] | A wall clock that can be skewed, and seeded random number generators |
+//! | [`lifecycle`] | Deploys, replacements, restores and resizes |
 //! | [`monitor`] | Checks the state that nodes report against their invariants |
 //! | [`process`], [`pause`] | The owner of all tasks on a host, and the gate that pauses it |
 //! | `watched`, `fail_stop` | A deterministic watch channel, and stopping a node when its disk fails |
@@ -14,6 +15,7 @@ pub mod clock;
 pub mod disk;
 pub mod fail_stop;
 pub mod journal;
+pub mod lifecycle;
 pub mod monitor;
 pub mod pause;
 pub mod process;
@@ -30,6 +32,7 @@ use crate::net::Net;
 use crate::node::clock::{Clock, START_TIME};
 use crate::node::disk::Disk;
 use crate::node::journal::{Journal, JournalError};
+use crate::node::lifecycle::Lifecycle;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::pause::PauseGate;
@@ -46,6 +49,9 @@ pub const REDIS_PORT: u16 = 6379;
 
 /// The name of the Redis host.
 pub const REDIS_HOST: &str = "redis";
+
+/// More than the microseconds of the longest run with the largest clock skew.
+const INCARNATIONS_PER_DISK: u64 = 1_000_000_000_000;
 
 /// A node's name, peers, random number generator, disk, clock and network.
 ///
@@ -77,7 +83,7 @@ pub const REDIS_HOST: &str = "redis";
 pub struct Node {
     /// The node's name, such as `n1` or `n2`.
     pub id: Arc<str>,
-    /// The names of all other nodes.
+    /// The names of all other nodes, including those that are not [members](Lifecycle::members) now.
     pub peers: Vec<Arc<str>>,
     /// The secret that all nodes of one cluster share.
     pub cookie: Arc<str>,
@@ -94,6 +100,8 @@ pub struct Node {
     /// The monitor to which the node reports its leadership, votes and commits, so that cross-node invariants can be
     /// checked.
     pub board: InvariantMonitor,
+    /// The node's part in deploys, replacements, restores and resizes.
+    pub lifecycle: Lifecycle,
 }
 
 impl Node {
@@ -118,14 +126,16 @@ impl Node {
 
     /// Returns the incarnation number that follows the `stored` number, which is 0 on an empty disk.
     pub fn next_incarnation(&self, stored: u64) -> u64 {
+        // A restored disk does not have the numbers that were used after its backup, so each disk gets its own range.
+        let first_of_disk = self.lifecycle.member().disk * INCARNATIONS_PER_DISK;
         if stored > 0 {
-            return stored + 1;
+            return stored.max(first_of_disk) + 1;
         }
 
         // The disk may have been erased, and the peers remember the numbers that it had. No node restarts once per
         // microsecond, so the clock is ahead of those numbers.
         let elapsed = self.clock.now().abs_diff(START_TIME);
-        u64::try_from(elapsed.as_micros()).expect("a clock has 64 bits of nanoseconds") + 1
+        first_of_disk + u64::try_from(elapsed.as_micros()).expect("a clock has 64 bits of nanoseconds") + 1
     }
 
     /// Returns the log through which this node reports its state.

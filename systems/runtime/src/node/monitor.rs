@@ -5,16 +5,20 @@
 //! forgets its vote, all nodes commit the same entries, and incarnation numbers are unique. Clients notice a violation
 //! late or never. The monitor detects it immediately, as two observations that contradict each other.
 //!
+//! A promise belongs to a [`Member`], so a node with a new disk has made none.
+//!
 //! | Module | Invariants |
 //! |---|---|
 //! | This module | One leader per term, one vote per node and term, one entry per index, unique incarnations |
 //! | `replicated_log` | Committed entries are never removed, and every later leader has them |
 //! | `guarantees` | Nodes agree on shared decisions, and acknowledged state survives a restart |
+//! | `successions` | A replacement has the writes for which quorums counted its predecessor |
 //! | [`states`] | None. It records each node's role and data, for stepping through a run. |
 
 mod guarantees;
 mod replicated_log;
 pub mod states;
+mod successions;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -22,6 +26,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use crate::net::message_log;
+use crate::node::lifecycle::Member;
 
 /// Checks the state that nodes report against their invariants. All nodes in a run share one monitor, and clones share
 /// the same state.
@@ -36,6 +41,9 @@ struct State {
     /// The first observation for each invariant. Later observations must agree with it.
     first_observations: BTreeMap<Invariant, Observation>,
     violations: Vec<Violation>,
+    /// The current disk of each node that has been replaced or restored.
+    disks: BTreeMap<Arc<str>, u64>,
+    successions: successions::Successions,
     committed_entries: replicated_log::CommittedEntries,
     acknowledged_items: guarantees::AcknowledgedState,
     published_changes: Vec<states::NodeState>,
@@ -70,6 +78,11 @@ pub enum Invariant {
     /// This node still has an item on disk that it acknowledged to another node. The item is identified by its kind and
     /// its key.
     Kept(Arc<str>, &'static str, String),
+    /// This node serves from a new disk only when it has an item for which a quorum counted its earlier disk. The item is
+    /// identified by its kind and its key.
+    Inherited(Arc<str>, &'static str, String),
+    /// The leader of this term changes the voters only after it has committed an entry of the term.
+    VotersChanged(u64),
 }
 
 /// A fact that a node reported to the monitor.
@@ -144,17 +157,26 @@ impl InvariantMonitor {
 
     /// Records that `voter` voted for `candidate` in `term`.
     pub fn record_vote(&self, voter: &Arc<str>, term: u64, candidate: &Arc<str>) {
-        self.lock_state().check_observation(Invariant::Vote(voter.clone(), term), candidate, term);
+        let voter = self.lock_state().member(voter);
+        self.record_vote_of(&voter, term, candidate);
+    }
+
+    /// Like [`InvariantMonitor::record_vote`], for a vote that may come from an earlier disk of the voter.
+    pub fn record_vote_of(&self, voter: &Member, term: u64, candidate: &Arc<str>) {
+        self.lock_state().check_observation(Invariant::Vote(voter.label(), term), candidate, term);
+    }
+
+    /// Records that a node acts as `member` from now on.
+    pub fn record_member(&self, member: &Member) {
+        self.lock_state().disks.insert(member.name.clone(), member.disk);
     }
 
     /// Checks the term and vote that `voter` recovered at startup against the last vote that it cast.
     pub fn check_recovered_vote(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
         let mut state = self.lock_state();
-        let (min_vote_key, max_vote_key) =
-            (Invariant::Vote(voter.clone(), 0), Invariant::Vote(voter.clone(), u64::MAX));
-        let Some((_, last_vote)) = state.first_observations.range(min_vote_key..=max_vote_key).next_back() else {
-            return;
-        };
+        let member = state.member(voter).label();
+        let votes = Invariant::Vote(member.clone(), 0)..=Invariant::Vote(member, u64::MAX);
+        let Some((_, last_vote)) = state.first_observations.range(votes).next_back() else { return };
         if term < last_vote.term || (term == last_vote.term && candidate != Some(&last_vote.node)) {
             let last_vote = last_vote.clone();
             state.record_violation(Invariant::Memory(voter.clone()), last_vote, Observation::new(voter, term));
@@ -190,6 +212,11 @@ impl InvariantMonitor {
 }
 
 impl State {
+    /// Returns `node` with its current disk.
+    fn member(&self, node: &Arc<str>) -> Member {
+        Member { name: node.clone(), disk: self.disks.get(node).copied().unwrap_or(0) }
+    }
+
     /// Compares a new observation with the first observation of the same invariant.
     fn check_observation(&mut self, invariant: Invariant, node: &Arc<str>, term: u64) {
         let new_observation = || Observation::new(node, term);

@@ -49,6 +49,7 @@ pub const LOST_WRITE_ANOMALIES: &[&str] = &[
     "token-not-newer",
     "token-given-twice",
     "stale-token-accepted",
+    "incomplete-refill",
 ];
 
 /// The anomalies that indicate a disagreement between nodes. Clients may later observe the same failure as a different

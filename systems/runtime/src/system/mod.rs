@@ -30,6 +30,22 @@ pub const BASELINE_FAULTS: &[&str] = &[
     "power-loss",
 ];
 
+/// Returns [`BASELINE_FAULTS`] followed by more fault families, as in `baseline_faults_with!("replace", "restore")`.
+#[macro_export]
+macro_rules! baseline_faults_with {
+    ($($family:literal),+) => {
+        &const {
+            const MORE: &[&str] = &[$($family),+];
+            let mut families = [""; $crate::system::BASELINE_FAULTS.len() + MORE.len()];
+            let (baseline, more) = families.split_at_mut($crate::system::BASELINE_FAULTS.len());
+            baseline.copy_from_slice($crate::system::BASELINE_FAULTS);
+            more.copy_from_slice(MORE);
+            families
+        }
+    };
+}
+pub use baseline_faults_with;
+
 /// Returns [`BASELINE_FAULTS`] without one fault family. Panics if `family` is not in the list, which is a compile
 /// error in a constant.
 pub const fn baseline_faults_without(family: &str) -> [&'static str; BASELINE_FAULTS.len() - 1] {
@@ -75,6 +91,8 @@ impl Claim {
             "connection" => "partition",
             // `slow` includes disks that are slow for a whole run.
             "slow-disk" => "slow",
+            // A node that ignores the stop signal is killed.
+            "stop" => "crash",
             // An action is part of the system's own code.
             "command" => "none",
             _ => family,

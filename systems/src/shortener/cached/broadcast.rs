@@ -19,7 +19,7 @@ use crate::shortener::redis::buggy::STALE_CACHE_FAILURE;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{Offer, System, claims, fixed_in};
+use crate::system::{Level, Offer, System, claims, fixed_in};
 
 /// The operations that the cached systems support. Transactions and locks are excluded, because they would have to
 /// track every cached link that they touch.
@@ -33,7 +33,7 @@ pub const REDIS_CACHE: System = System {
     gives_up: "fresh reads: a cached link can be stale for up to 400 ms, or longer while Redis is unreachable",
     source: "\"Distributed systems training in Elixir\", part 2",
     offers: SUPPORTED_FEATURES,
-    claims: claims::TIMELINE,
+    claims: &[claims::holds(Level::Timeline, claims::WITH_RESIZE)],
     story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version, and an older version never replaces a newer one. A node revalidates a cache \
@@ -130,6 +130,9 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
             policy,
         };
         watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
+        // A node that joins has missed the broadcasts.
+        let cache = links.cache.clone();
+        node.lifecycle.on_members(async move |_| cache.mark_all_stale());
         let server_links = links.clone();
         spawn_peer_server(node.clone(), async move |_, request| server_links.handle_request(request));
         http::serve(&node.net, api::router(links)).await
@@ -206,7 +209,8 @@ impl CachedLinks {
     /// Sends `update` to every peer without waiting for replies. A peer that misses the update catches up when it
     /// revalidates its entry.
     fn broadcast(&self, update: &Request) {
-        for peer in self.node.peers.clone() {
+        let list = self.node.lifecycle.members();
+        for peer in self.node.peers.iter().filter(|peer| list.involves(peer)).cloned() {
             let (peers, update) = (self.peers.clone(), update.clone());
             spawn(async move {
                 if let Err(error) = peers.request(&peer, update, REQUEST_TIMEOUT * peers.timeout_scale()).await {
@@ -237,7 +241,7 @@ impl Links for CachedLinks {
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = match self.usable_entry(code) {
             Some(entry) => entry,
-            None => match self.store.read(code).await {
+            None => match self.cache.read_through(&self.store, code).await {
                 Ok(entry) => {
                     self.fill_later(code, entry.clone());
                     entry
@@ -262,7 +266,7 @@ impl Links for CachedLinks {
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let entry = self.cache.insert_unless_older(code, self.store.read(code).await?);
+        let entry = self.cache.insert_unless_older(code, self.cache.read_through(&self.store, code).await?);
         Ok(entry.url.map(Target::from))
     }
 

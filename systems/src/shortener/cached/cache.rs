@@ -8,8 +8,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use super::store::Store;
 use crate::annotations::storage::{StoredValue, Version};
 use crate::node::monitor::states::StateLog;
+use crate::shortener::Unavailable;
 use crate::sync::Mutex;
 
 /// One version of a link.
@@ -80,6 +82,21 @@ impl Cache {
                 entry
             }
         }
+    }
+
+    /// Reads a link from Redis. If Redis has an older version than this node had before it asked, Redis has lost writes,
+    /// for example in a restore. The cached version is then dropped, because it would otherwise win forever.
+    pub(super) async fn read_through(&self, store: &Store, code: &str) -> Result<Entry, Unavailable> {
+        let cached_version = |cache: &Cache| cache.entries().get(code).map(|cached| cached.entry.version);
+        let earlier_version = cached_version(self);
+        let entry = store.read(code).await?;
+
+        if Some(entry.version) < earlier_version && cached_version(self) == earlier_version {
+            self.entries().remove(code);
+            self.state_log.report_decision(Some(code), "dropped a cached version that Redis had lost".to_owned());
+            self.state_log.record_value(code, None);
+        }
+        Ok(entry)
     }
 
     /// Removes a link from the cache.

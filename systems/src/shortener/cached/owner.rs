@@ -1,4 +1,4 @@
-//! The `redis-ring` system. A hash ring assigns each link to one owner, and only the owner caches the link. Other nodes
+//! The `redis-ring` system. A hash ring of the members assigns each link to one owner, and only the owner caches the link. Other nodes
 //! forward reads and writes to the owner. An ordinary read falls back to Redis if the owner is unreachable.
 
 use std::collections::BTreeMap;
@@ -17,13 +17,14 @@ use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers}
 use crate::hash_ring::HashRing;
 use crate::net::http;
 use crate::net::peers::Peers;
+use crate::node::lifecycle::MemberList;
 use crate::node::{Node, NodeFuture};
 use crate::servers::spawn_peer_server;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::sync::Mutex;
-use crate::system::bugs::{Flaw, Trigger, source_file};
-use crate::system::description::SystemDescription;
-use crate::system::{System, claims, fixed_in};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::description::{STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{Level, System, claims, fixed_in};
 
 /// The link shortener on a single Redis server, with each link cached only on its owner.
 pub const REDIS_RING: System = System {
@@ -37,7 +38,7 @@ pub const REDIS_RING: System = System {
                     owner, and fall back to Redis if the owner is unreachable.",
         ..REDIS_CACHE.story
     },
-    start: |node| start(node, DuplicatePolicy::Deduplicate),
+    start: |node| start(node, CORRECT_CONFIG),
     ..REDIS_CACHE
 };
 
@@ -58,7 +59,7 @@ pub const REDIS_RING_TWICE: System = System {
             "The owner must remember the results of each node's recent requests.",
         )],
     },
-    start: |node| start(node, DuplicatePolicy::Reexecute),
+    start: |node| start(node, VariantConfig { deduplicates: false, ..CORRECT_CONFIG }),
     ..REDIS_RING
 };
 
@@ -70,34 +71,72 @@ pub(crate) const REDIS_RING_TWICE_FLAW: Flaw = Flaw::bug(
     &[Trigger::new("lifecycle", "late", &["never-written", "thin-air-read", "non-linearizable"])],
 );
 
-/// How an owner handles a duplicate request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum DuplicatePolicy {
-    /// The owner replies with the result of the original request.
-    Deduplicate,
-    /// The owner executes the request again.
-    Reexecute,
+/// A buggy variant in which a link returns to an owner that has an old entry for it.
+pub const REDIS_RING_RETURNS_STALE: System = System {
+    name: "redis-ring-returns-stale",
+    about: "`redis-ring`, but an owner never revalidates its cache, even after another node has owned the link",
+    gives_up: "convergence: an owner that returns after a resize serves the old URL forever",
+    source: "twitter/twemproxy#604",
+    claims: &[claims::weakened(Level::Timeline, &["none", "resize"])],
+    story: SystemDescription {
+        mechanism: "This variant is `redis-ring`, except that entries never expire, because the owner expects to see every \
+                    write. It keeps them when the ring changes.",
+        failures: &[fixed_in(
+            "redis-ring",
+            STALE_READ_ANOMALIES,
+            "Revalidate every cached entry when the ring changes, and let entries expire.",
+            "One Redis read for each link in use after a resize.",
+        )],
+    },
+    start: |node| start(node, VariantConfig { trusts_cache: true, ..CORRECT_CONFIG }),
+    ..REDIS_RING
+};
+
+pub(crate) const REDIS_RING_RETURNS_STALE_FLAW: Flaw = Flaw::bug(
+    &REDIS_RING_RETURNS_STALE,
+    "redis-ring",
+    "an owner keeps its cached links while another node owns and changes them",
+    source_file!("shortener/cached/owner.rs"),
+    &[Trigger::new("retarget", "resize", bugs::STALE_READS)],
+);
+
+/// The settings that distinguish the variants.
+#[derive(Clone, Copy, Debug)]
+struct VariantConfig {
+    /// Whether the owner replies to a duplicate request with the result of the original request.
+    deduplicates: bool,
+    /// Whether the owner assumes that it has seen every write to its links.
+    trusts_cache: bool,
 }
 
-fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
+const CORRECT_CONFIG: VariantConfig = VariantConfig { deduplicates: true, trusts_cache: false };
+
+fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
+        let ttl = if config.trusts_cache { Duration::MAX } else { super::parameters::ttl(node.parameters) };
         let links = OwnerCachedLinks {
             node_id: node.id.clone(),
-            ring: Arc::new(HashRing::new(&node.all_nodes())),
+            ring: Arc::new(Mutex::new(ring_of(&node.lifecycle.members()))),
             store: Store::new(&node),
-            cache: Cache::new(super::parameters::ttl(node.parameters), node.state_log()),
+            cache: Cache::new(ttl, node.state_log()),
             peers: Peers::new(&node),
             redirect_counter: RedirectCounter::open(&node).await?,
             cas_timeout: cas_timeout(&node),
             sent_write_count: Arc::default(),
             recent_writes: Arc::default(),
-            duplicate_policy,
+            config,
         };
         watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
+        let member = links.clone();
+        node.lifecycle.on_members(async move |list| member.follow_members(list));
         let owner = links.clone();
         spawn_peer_server(node.clone(), async move |_, request| owner.handle_request(request).await);
         http::serve(&node.net, api::router(links)).await
     })
+}
+
+fn ring_of(list: &MemberList) -> HashRing {
+    HashRing::new(&Vec::from_iter(list.members.clone()))
 }
 
 /// Returns how long a node waits for the owner to execute a compare-and-set. The owner can start its last attempt
@@ -109,7 +148,7 @@ fn cas_timeout(node: &Node) -> Duration {
 #[derive(Clone)]
 struct OwnerCachedLinks {
     node_id: Arc<str>,
-    ring: Arc<HashRing>,
+    ring: Arc<Mutex<HashRing>>,
     store: Store,
     cache: Cache,
     peers: Peers<Request, Reply>,
@@ -118,7 +157,7 @@ struct OwnerCachedLinks {
     /// The number of writes that this incarnation of the node has sent to owners.
     sent_write_count: Arc<AtomicU64>,
     recent_writes: Arc<Mutex<RecentWrites>>,
-    duplicate_policy: DuplicatePolicy,
+    config: VariantConfig,
 }
 
 /// The results of recent writes, keyed by the sender's incarnation and sequence number. A cell is empty until its write
@@ -140,7 +179,7 @@ impl OwnerCachedLinks {
             Request::Write(idempotency_key, write) => {
                 let write = async || Reply::Written(self.write_as_owner(&write).await.map_err(Into::into));
                 // Deliberate bug in `redis-ring-twice`.
-                if self.duplicate_policy == DuplicatePolicy::Reexecute {
+                if !self.config.deduplicates {
                     return write().await;
                 }
                 self.result_cell(idempotency_key).get_or_init(write).await.clone()
@@ -160,7 +199,7 @@ impl OwnerCachedLinks {
     async fn look_up(&self, code: &str) -> Result<Option<String>, Unavailable> {
         let entry = match self.cache.get_fresh(code) {
             Some(entry) => entry,
-            None => match self.store.read(code).await {
+            None => match self.cache.read_through(&self.store, code).await {
                 Ok(entry) => self.cache.insert_unless_older(code, entry),
                 Err(redis_error) => self.cache.get_any_age(code).ok_or(redis_error)?,
             },
@@ -185,8 +224,21 @@ impl OwnerCachedLinks {
 /// Methods that run on the node that receives a client's request.
 impl OwnerCachedLinks {
     /// Returns the owner of a link, or `None` if this node is the owner.
-    fn remote_owner(&self, code: &str) -> Option<&Arc<str>> {
-        Some(self.ring.owner(code)).filter(|owner| **owner != self.node_id)
+    fn remote_owner(&self, code: &str) -> Option<Arc<str>> {
+        Some(self.ring.lock().owner(code)).filter(|owner| **owner != self.node_id).cloned()
+    }
+
+    /// Rebuilds the ring for a new member list. Another owner may have changed a link since this node last owned it.
+    fn follow_members(&self, list: &MemberList) {
+        if list.number == 0 {
+            return;
+        }
+
+        *self.ring.lock() = ring_of(list);
+        // Deliberate bug in `redis-ring-returns-stale`.
+        if !self.config.trusts_cache {
+            self.cache.mark_all_stale();
+        }
     }
 
     /// Requests a link's target from its owner.
@@ -194,7 +246,7 @@ impl OwnerCachedLinks {
         let Some(owner) = self.remote_owner(code) else { return self.look_up(code).await };
         match self
             .peers
-            .request(owner, Request::LookUp(code.to_owned()), REQUEST_TIMEOUT * self.peers.timeout_scale())
+            .request(&owner, Request::LookUp(code.to_owned()), REQUEST_TIMEOUT * self.peers.timeout_scale())
             .await
         {
             Ok(Reply::Found(result)) => Ok(result?),
@@ -220,7 +272,7 @@ impl Links for OwnerCachedLinks {
 
         let idempotency_key =
             (self.redirect_counter.incarnation().clone(), self.sent_write_count.fetch_add(1, Ordering::Relaxed));
-        match self.peers.request(owner, Request::Write(idempotency_key, write), timeout).await? {
+        match self.peers.request(&owner, Request::Write(idempotency_key, write), timeout).await? {
             Reply::Written(result) => Ok(result?),
             reply => Err(Unavailable::MayTakeEffect(format!("{owner} answered {reply:?}"))),
         }

@@ -4,7 +4,7 @@ use super::CRDT;
 use super::variant::{CORRECT_CONFIG, MergeStrategy, VariantConfig, start};
 use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::SystemDescription;
-use crate::system::{System, claims, fixed_in};
+use crate::system::{Level, System, baseline_faults_with, claims, fixed_in};
 
 /// The correct system with its claim marked as weakened, so that the checkers must refute the claim.
 const WEAKENED: System = System { claims: claims::WEAKENED_EVENTUAL, ..CRDT };
@@ -115,4 +115,33 @@ pub(crate) const CRDT_RESURRECTS_FLAW: Flaw = Flaw::bug(
     "merging two replicas ignores deletions",
     source_file!("shortener/crdt/store.rs"),
     &[Trigger::new("lifecycle", "none", &["overwritten", "divergence"])],
+);
+
+/// A buggy variant in which two lives of a node can share an actor.
+pub const CRDT_REUSED_ACTOR: System = System {
+    name: "crdt-reused-actor",
+    about: "`crdt`, but a restored node continues with the incarnation numbers of its backup",
+    gives_up: "correct redirect counts: the peers ignore the first redirects of a reused actor",
+    source: "basho/riak_kv#679",
+    claims: &[claims::weakened(Level::Eventual, baseline_faults_with!("replace", "restore"))],
+    story: SystemDescription {
+        mechanism: "This variant is `crdt`, except that a node takes its next incarnation number from its disk, even if \
+                    that disk is empty or old.",
+        failures: &[fixed_in(
+            "crdt",
+            &["repeated-life", "below-lower-bound", "inexact-final-read", "lost"],
+            "Give each disk its own incarnation numbers, so that a restored node is a new actor.",
+            "One more entry in the version vectors for each restore.",
+        )],
+    },
+    start: |node| start(node, VariantConfig { skips_lost_incarnations: false, ..CORRECT_CONFIG }),
+    ..CRDT
+};
+
+pub(crate) const CRDT_REUSED_ACTOR_FLAW: Flaw = Flaw::bug(
+    &CRDT_REUSED_ACTOR,
+    "crdt",
+    "a replaced or restored node reuses an actor, whose higher counts then hide its new ones",
+    source_file!("shortener/crdt/store.rs"),
+    &[Trigger::new("retarget", "replace", &["repeated-life"])],
 );

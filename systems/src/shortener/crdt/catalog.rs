@@ -17,7 +17,7 @@ pub const CRDT: System = System {
     offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Siblings, Offer::Delete, Offer::Count],
     redis: None,
     leads: false,
-    claims: claims::EVENTUAL,
+    claims: claims::RESIZABLE_EVENTUAL,
     story: SystemDescription {
         mechanism: "Every node stores all links and serves requests from its local replica. A node syncs each change \
                     to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \

@@ -17,13 +17,17 @@ use netsplit_runtime::{sometimes, threshold};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
 use super::activity::PeerVersion;
+use super::handover;
 use super::replica::Chunk;
 use super::store::Store;
 use super::version::VersionVector;
 use crate::net::peers::{self, Peers};
+use crate::node::lifecycle::Lifecycle;
 use crate::node::{Node, NodeError, spawn};
+use crate::operations::wait_until;
 
 /// The average number of pulls per interval in a large cluster. Peers relay each other's changes, so more pulls would
 /// mostly transfer the same links again.
@@ -53,6 +57,8 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
     let session = rng.random();
     let interval = super::parameters::pull_interval(node.parameters);
     let max_resent_entries = threshold!(node, "resent-entries", usual = 128, small = 1);
+    let progress = Rc::new(RefCell::new(Progress::default()));
+    handover::take_part(node, &store, &progress);
     for peer in node.peers.clone() {
         let puller = Puller {
             peers: peers.clone(),
@@ -61,12 +67,13 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
             session,
             max_resent_entries,
             sent_version: None,
+            lifecycle: node.lifecycle.clone(),
+            progress: progress.clone(),
         };
         spawn(puller.run(interval, max_extra_delay(interval, node.peers.len()), ChaCha8Rng::from_rng(&mut rng)));
     }
-    let peer_versions = Rc::new(RefCell::new(PeerVersions::default()));
     let handler = move |from: Arc<str>, request: Pull| {
-        let mut peer_versions = peer_versions.borrow_mut();
+        let peer_versions = &mut progress.borrow_mut().peer_versions;
         let peer_version = peer_versions.update(from, &request);
         let chunk = peer_version.map(|version| store.chunk_newer_than(version, request.after.as_deref()));
         async move { chunk }
@@ -91,18 +98,31 @@ struct Puller {
     max_resent_entries: usize,
     /// The version vector that the peer is assumed to have.
     sent_version: Option<PeerVersion>,
+    lifecycle: Lifecycle,
+    progress: Rc<RefCell<Progress>>,
 }
 
 impl Puller {
     async fn run(mut self, interval: Duration, max_extra_delay: Duration, mut rng: ChaCha8Rng) {
         loop {
+            wait_until(|| self.are_both_involved()).await;
+
+            let start_time = Instant::now();
             let mut delay = interval;
             match self.pull().await {
-                Ok(()) => delay += rng.random_range(Duration::ZERO..=max_extra_delay),
+                Ok(()) => {
+                    self.progress.borrow_mut().last_pulls.insert(self.peer.clone(), start_time);
+                    delay += rng.random_range(Duration::ZERO..=max_extra_delay);
+                }
                 Err(error) => tracing::debug!("could not pull updates from {}: {error}", self.peer),
             }
             tokio::time::sleep(delay).await;
         }
+    }
+
+    fn are_both_involved(&self) -> bool {
+        let list = self.lifecycle.members();
+        list.involves(&self.peer) && list.involves(&self.lifecycle.member().name)
     }
 
     /// Fetches and merges all changes that the peer has and this node is missing.
@@ -140,6 +160,26 @@ impl Puller {
         }
         sent_version.vector.merge(&seen);
         Ok(first_chunk_version.unwrap_or_default())
+    }
+}
+
+/// How far the gossip of one node has come, in both directions.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// The start of the last complete pull from each peer.
+    last_pulls: BTreeMap<Arc<str>, Instant>,
+    peer_versions: PeerVersions,
+}
+
+impl Progress {
+    /// Returns whether this node has every change that `peer` had at `time`.
+    pub(super) fn has_pulled_since(&self, peer: &str, time: Instant) -> bool {
+        self.last_pulls.get(peer).is_some_and(|start_time| *start_time >= time)
+    }
+
+    /// Returns whether `peer` has reported that it has every change in `version`.
+    pub(super) fn is_pulled_by(&self, peer: &str, version: &VersionVector) -> bool {
+        self.peer_versions.0.get(peer).is_some_and(|(_, known)| known.vector.includes(version))
     }
 }
 

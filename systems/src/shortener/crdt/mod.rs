@@ -8,6 +8,7 @@
 //! | [`counter`], [`link`] | The replicated data types |
 //! | [`replica`], [`store`] | A node's replica and its persistence |
 //! | [`gossip`] | Anti-entropy between replicas |
+//! | `handover` | Catching up after a join or a new disk, and handing over before leaving |
 //! | `variant` | The settings of the variants, and the start of a node |
 //! | `parameters` | The gossip interval |
 //! | [`buggy`] | Buggy variants |
@@ -24,6 +25,7 @@ mod catalog;
 mod clock;
 mod counter;
 mod gossip;
+mod handover;
 mod link;
 #[cfg(test)]
 mod merge_tests;

@@ -18,7 +18,9 @@ use super::version::{Actor, Dot, VersionVector};
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
+use crate::node::lifecycle::Lifecycle;
 use crate::node::monitor::states::StateLog;
+use crate::operations::require_membership;
 use crate::shortener::Unavailable;
 use crate::sync::Mutex;
 
@@ -74,6 +76,7 @@ pub(super) struct Store {
     state_log: StateLog,
     /// The operation that made each change, for the debug log.
     changes: ItemOperations,
+    lifecycle: Lifecycle,
 }
 
 #[derive(Debug)]
@@ -86,15 +89,23 @@ struct StoreState {
     sync_failed: bool,
 }
 
+/// Starts a new incarnation of `node`, and returns its actor.
+fn begin_actor(node: &Node, config: VariantConfig) -> Result<Actor, JournalError> {
+    let (journal, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
+    let stored = past_incarnations.last().copied().unwrap_or_default();
+    // Deliberate bug in `crdt-reused-actor`.
+    let incarnation = if config.skips_lost_incarnations { node.next_incarnation(stored) } else { stored + 1 };
+
+    // Persist the incarnation number before any change uses it. Otherwise a crash could cause the number to be reused.
+    journal.rewrite([&incarnation])?;
+    node.board.begin_incarnation(&node.id, "lives", incarnation);
+    Ok(Actor::new(&node.id, incarnation))
+}
+
 impl Store {
     /// Starts a new incarnation of the node and loads the state that earlier incarnations saved to disk.
     pub(super) fn open(node: &Node, config: VariantConfig) -> Result<Store, JournalError> {
-        let (incarnation_journal, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
-        let incarnation = node.next_incarnation(past_incarnations.last().copied().unwrap_or_default());
-        // Persist the incarnation number before any change uses it. Otherwise a crash could cause the number to be
-        // reused.
-        incarnation_journal.rewrite([&incarnation])?;
-        node.board.begin_incarnation(&node.id, "lives", incarnation);
+        let local_actor = begin_actor(node, config)?;
 
         let (journal, Recovered { replica, record_count }) = Journal::recover(&node.disk, "links", Recovered::apply)?;
         let mut clock = HybridClock::new(node.clock.clone());
@@ -104,7 +115,6 @@ impl Store {
         for (code, link) in state_log.while_recording(replica.links()) {
             state_log.in_place(Place::Recovered).report_value(code, link.describe());
         }
-        let local_actor = Actor::new(&node.id, incarnation);
         let state = StoreState { local_actor, clock, replica, record_count, sync_failed: false };
         let chunk_limits = ChunkLimits::of(node);
         let spare_records = threshold!(node, "spare-records", usual = 1000, small = 10);
@@ -117,7 +127,19 @@ impl Store {
             spare_records,
             state_log,
             changes,
+            lifecycle: node.lifecycle.clone(),
         })
+    }
+
+    /// Makes all later changes under a new actor.
+    pub(super) fn begin_new_actor(&self, node: &Node) -> Result<(), JournalError> {
+        self.state().local_actor = begin_actor(node, self.config)?;
+        Ok(())
+    }
+
+    /// Returns the changes that this replica is known to include.
+    pub(super) fn version_vector(&self) -> VersionVector {
+        self.state().replica.version_vector().clone()
     }
 
     /// Returns this replica's state for a link.
@@ -142,6 +164,7 @@ impl Store {
         code: &str,
         apply_change: impl FnOnce(&mut Link, Dot) -> Result<T, T>,
     ) -> Result<T, Unavailable> {
+        require_membership(&self.lifecycle)?;
         self.state_log.report_read(code);
         let result = {
             let mut state = self.state();

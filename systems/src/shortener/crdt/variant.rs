@@ -27,10 +27,12 @@ pub(super) struct VariantConfig {
     pub(super) merge_strategy: MergeStrategy,
     /// Whether a change is synced to disk before it is acknowledged.
     pub(super) sync_before_ack: bool,
+    /// Whether a restored node avoids the incarnations that followed its backup.
+    pub(super) skips_lost_incarnations: bool,
 }
 
 pub(super) const CORRECT_CONFIG: VariantConfig =
-    VariantConfig { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
+    VariantConfig { merge_strategy: MergeStrategy::Merge, sync_before_ack: true, skips_lost_incarnations: true };
 
 pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {

@@ -14,7 +14,7 @@ pub const QUORUM: System = System {
     offers: &[Offer::Links, Offer::Retarget],
     redis: None,
     leads: false,
-    claims: claims::LINEARIZABLE,
+    claims: claims::ALWAYS_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read takes the highest version from a \

@@ -89,7 +89,7 @@ impl HintStore {
                 }
                 Some(Reply::Stored)
             }
-            Request::Restarted => None,
+            Request::Restarted | Request::Copy(_) => None,
         }
     }
 

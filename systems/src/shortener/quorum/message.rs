@@ -14,6 +14,8 @@ pub(super) enum Request {
     Store(Vec<Record>),
     /// Says that the sender has restarted. After a power loss, it may not know of a write that it sent to only some replicas.
     Restarted,
+    /// Requests the next page of all links, after the link with this code.
+    Copy(Option<String>),
 }
 
 /// A replica's reply.
@@ -25,6 +27,8 @@ pub(super) enum Reply {
     Stored,
     /// The replica knows of the restart.
     Noted,
-    /// The replica's disk write failed.
+    /// A page of links, sorted by code. `more` says whether another page follows.
+    Copied { records: Vec<Record>, more: bool },
+    /// The replica's disk write failed, or its new disk has not been refilled yet.
     Failed,
 }

@@ -12,10 +12,12 @@
 //! | `coordinator` | Sends a request to all replicas and waits for a quorum |
 //! | `message` | The requests to a replica, and its replies |
 //! | `quorums` | The sets of replicas that a request can wait for |
+//! | `view`, `envelope`, `server` | The member list and the crash vector, which every message carries |
+//! | `transfer` | Copies the links to a replacement, and during a resize |
 //! | `hints` | Hinted handoff |
 //! | `variant`, `startup` | The settings of the variants, and the start of a node |
 //! | `parameters` | The parameters, the presets and the guarantee that follows from them |
-//! | [`buggy`] | Buggy variants |
+//! | [`buggy`], [`buggy_operations`] | Buggy variants |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 //!
 //! A register cannot provide consensus, so aliases, compare-and-set and deletion are not supported. Redirects are not
@@ -26,17 +28,22 @@
 //! Concurrent creates may both be acknowledged, and one of them wins.
 
 pub mod buggy;
+pub mod buggy_operations;
 mod catalog;
 mod coordinator;
+mod envelope;
 mod hints;
 mod message;
 pub(crate) mod parameters;
 mod quorums;
 mod register;
 mod replica;
+mod server;
 mod startup;
+mod transfer;
 mod variant;
 mod version;
+mod view;
 
 #[cfg(test)]
 mod tests;

@@ -11,12 +11,11 @@ use netsplit_runtime::system::parameters::{
 use super::QUORUM;
 use super::buggy::{CLOCK_SKEW_FAILURE, QUORUM_NO_WRITE_BACK, QUORUM_WEAK, SLOPPY_QUORUM_FAILURE};
 use super::quorums::QuorumRule;
-use super::variant::{HandoffPolicy, ReadRepair, VariantConfig};
+use super::variant::{HandoffPolicy, ReadRepair, Refill, VariantConfig};
 use super::version::VersionSource;
 use crate::node::majority;
-use crate::system::Offer;
 use crate::system::description::SystemDescription;
-use crate::system::{Level, LossReason, System, claims};
+use crate::system::{Claim, Level, LossReason, Offer, System, claims};
 
 const R: Parameter = Parameter {
     name: "r",
@@ -187,6 +186,9 @@ impl VariantConfig {
             sync_before_ack: true,
             is_sloppy: parameters.switch(&SLOPPY) == Some(true),
             hinted_handoff: None,
+            refill: Refill::BeforeServing,
+            uses_crash_vectors: true,
+            needs_both_lists: true,
         };
         // Without overlapping quorums and read repair, nothing else brings a replica up to date after a fault.
         let needs_hints = config.is_sloppy || !config.has_atomic_reads(region_sizes);
@@ -239,6 +241,18 @@ fn loss_reasons(config: &VariantConfig, region_sizes: &[usize]) -> &'static [Los
     }
 }
 
+/// A new disk needs another replica from each write quorum. Only majorities in one region have a meaning at every size.
+fn linearizable_claims(config: &VariantConfig, parameters: Parameters, region_sizes: &[usize]) -> &'static [Claim] {
+    let is_majority = |parameter| parameters.get(parameter).is_none_or(|value| value == Value::Majority);
+    if config.write_quorum.min_size(region_sizes) < 2 {
+        claims::LINEARIZABLE
+    } else if is_majority(&R) && is_majority(&W) && region_sizes.len() == 1 && config.hinted_handoff.is_none() {
+        QUORUM.claims
+    } else {
+        const { &[claims::holds(Level::Linearizable, claims::WITH_NEW_DISKS)] }
+    }
+}
+
 fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, &'static str> {
     let region_sizes = region_sizes(parameters, replica_count);
     let config = VariantConfig::new(parameters, &region_sizes);
@@ -255,7 +269,7 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     let is_linearizable = config.has_atomic_reads(&region_sizes) && !config.is_sloppy;
     let claims = match (config.hinted_handoff, needs_clocks) {
         (_, true) if is_linearizable => const { &[claims::holds(Level::Linearizable, claims::WITHOUT_SKEW)] },
-        (_, false) if is_linearizable => QUORUM.claims,
+        (_, false) if is_linearizable => linearizable_claims(&config, parameters, &region_sizes),
         (None, _) => const { &[claims::holds(Level::Eventual, &["none"])] },
         (Some(_), true) => const { &[claims::holds(Level::Eventual, claims::WITHOUT_SKEW)] },
         (Some(_), false) => claims::EVENTUAL,

@@ -3,6 +3,7 @@
 //! Source: the consistency levels `LOCAL_QUORUM` and `EACH_QUORUM` of Apache Cassandra, whose data centers are the
 //! regions here.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::node::{Node, majority};
@@ -32,7 +33,7 @@ impl QuorumRule {
         }
     }
 
-    fn min_size(self, region_sizes: &[usize]) -> usize {
+    pub(super) fn min_size(self, region_sizes: &[usize]) -> usize {
         let majorities = region_sizes.iter().copied().map(majority);
         match self {
             QuorumRule::Any(count) => count,
@@ -43,12 +44,12 @@ impl QuorumRule {
 }
 
 /// A [`QuorumRule`] as one coordinator applies it. A request needs enough replies from every group.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Quorum {
     groups: Vec<Group>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Group {
     members: Vec<Arc<str>>,
     needed: usize,
@@ -58,7 +59,7 @@ impl Quorum {
     /// Applies `rule` to the requests that `coordinator` receives. The regions take the nodes in the order of their
     /// numbers.
     pub(super) fn new(rule: QuorumRule, coordinator: &Node, region_sizes: &[usize]) -> Quorum {
-        let mut nodes = coordinator.all_nodes();
+        let mut nodes = Vec::from_iter(coordinator.lifecycle.founders().members.clone());
         // In alphabetical order, `n10` precedes `n2`.
         nodes.sort_by_key(|node| node.len());
         if let QuorumRule::Any(needed) = rule {
@@ -71,6 +72,13 @@ impl Quorum {
             .map(|&size| Group { members: nodes.by_ref().take(size).collect(), needed: majority(size) });
         let is_required = |region: &Group| rule == QuorumRule::Each || region.members.contains(&coordinator.id);
         Quorum { groups: regions.filter(is_required).collect() }
+    }
+
+    /// Returns the quorum of a cluster that has been resized, which is a majority of each of these sets of members.
+    pub(super) fn majorities<'m>(member_sets: impl Iterator<Item = &'m BTreeSet<Arc<str>>>) -> Quorum {
+        let to_group =
+            |members: &BTreeSet<_>| Group { members: Vec::from_iter(members.clone()), needed: majority(members.len()) };
+        Quorum { groups: member_sets.map(to_group).collect() }
     }
 
     /// Returns whether a reply from `replica` can count.

@@ -4,20 +4,18 @@ use std::sync::Arc;
 
 use netsplit_runtime::sometimes;
 
-use super::coordinator::{Coordinator, NoQuorumError};
+use super::coordinator::{Access, Coordinator, NoQuorumError, Round};
 use super::message::{Reply, Request};
-use super::quorums::Quorum;
 use super::replica::Record;
 use super::variant::{ReadRepair, VariantConfig};
 use super::version::{Version, VersionGenerator, VersionSource, Versioned};
+use super::view::View;
 
 /// Serves the registers of all links on one node.
 pub(super) struct Register {
     pub(super) coordinator: Coordinator,
     pub(super) version_generator: VersionGenerator,
     pub(super) variant: VariantConfig,
-    pub(super) read_quorum: Quorum,
-    pub(super) write_quorum: Quorum,
 }
 
 /// The result of querying a read quorum for a link.
@@ -26,6 +24,7 @@ pub(super) struct QueryResult {
     pub(super) highest_value: Option<Versioned>,
     /// The responding replicas that have the highest version.
     holders: Vec<Arc<str>>,
+    view: Arc<View>,
 }
 
 impl Register {
@@ -36,19 +35,20 @@ impl Register {
 
     /// Runs the first phase of a read or write, which finds the highest version in a read quorum.
     pub(super) async fn query(&self, code: &str) -> Result<QueryResult, NoQuorumError> {
-        let replies = self.coordinator.request_quorum(&Request::Query(code.to_owned()), &self.read_quorum).await?;
+        let Round { replies, view } =
+            self.coordinator.request_quorum(&Request::Query(code.to_owned()), Access::Read).await?;
         let values: Vec<(Arc<str>, Versioned)> =
             replies.into_iter().filter_map(|(replica, reply)| Some((replica, reply.into_value()?))).collect();
         let highest_value = values.iter().map(|(_, value)| value).max_by_key(|value| &value.version).cloned();
         let highest_replies = values.into_iter().filter(|(_, value)| Some(value) == highest_value.as_ref());
         let holders = highest_replies.map(|(replica, _)| replica).collect();
-        Ok(QueryResult { highest_value, holders })
+        Ok(QueryResult { highest_value, holders, view })
     }
 
     /// Runs the second phase of a read or write, which ensures that a write quorum has this version or a newer version.
     async fn store(&self, code: &str, value: Versioned) -> Result<(), NoQuorumError> {
         let record = Record { code: code.to_owned(), held: value };
-        self.coordinator.request_quorum(&Request::Store(vec![record]), &self.write_quorum).await.map(|_stored| ())
+        self.coordinator.request_quorum(&Request::Store(vec![record]), Access::Write).await.map(|_stored| ())
     }
 
     /// Reads a link. Queries a quorum and writes the highest version back, so that no later read returns an older
@@ -57,10 +57,11 @@ impl Register {
     /// The write-back is skipped if a write quorum has already reported that version. Replicas report only durable
     /// values, so the write-back would be redundant.
     pub(super) async fn read(&self, code: &str) -> Result<Option<Versioned>, NoQuorumError> {
-        let QueryResult { highest_value: highest, holders } = self.query(code).await?;
+        let QueryResult { highest_value: highest, holders, view } = self.query(code).await?;
+        let holders_form = |access| self.coordinator.quorum(access, &view).is_met_by(&holders);
         let has_enough_holders = match self.variant.read_repair {
-            ReadRepair::Always => self.write_quorum.is_met_by(&holders),
-            ReadRepair::OnMismatch => self.write_quorum.is_met_by(&holders) || self.read_quorum.is_met_by(&holders),
+            ReadRepair::Always => holders_form(Access::Write),
+            ReadRepair::OnMismatch => holders_form(Access::Write) || holders_form(Access::Read),
             // Trade-off in `quorum-no-write-back`.
             ReadRepair::Off => true,
         };
@@ -98,7 +99,7 @@ impl Reply {
     fn into_value(self) -> Option<Versioned> {
         match self {
             Reply::Held(value) => value,
-            Reply::Stored | Reply::Noted | Reply::Failed => None,
+            Reply::Stored | Reply::Noted | Reply::Copied { .. } | Reply::Failed => None,
         }
     }
 }

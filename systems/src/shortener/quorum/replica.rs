@@ -4,6 +4,7 @@
 //! values. Otherwise a read could return a value that a power loss later erases.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::sync::{Arc, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
@@ -28,6 +29,15 @@ pub(super) struct Record {
     /// The link's target and its version.
     pub(super) held: Versioned,
 }
+
+impl Record {
+    fn of_link((code, value): (&String, &Versioned)) -> Record {
+        Record { code: code.clone(), held: value.clone() }
+    }
+}
+
+/// The most links in one reply to a copy.
+const LINKS_PER_PAGE: usize = 100;
 
 /// A node's replica. Clones share the same state.
 #[derive(Clone, Debug)]
@@ -89,6 +99,13 @@ impl Replica {
                 }
             },
             Request::Restarted => Reply::Noted,
+            Request::Copy(after_code) => {
+                let links = self.lock_links();
+                let start = after_code.map_or(Bound::Unbounded, Bound::Excluded);
+                let mut later_links = links.range((start, Bound::Unbounded));
+                let records = later_links.by_ref().take(LINKS_PER_PAGE).map(Record::of_link).collect();
+                Reply::Copied { records, more: later_links.next().is_some() }
+            }
         }
     }
 
@@ -99,7 +116,7 @@ impl Replica {
 
     /// Returns the records of all links.
     pub(super) fn records(&self) -> Vec<Record> {
-        self.lock_links().iter().map(|(code, value)| Record { code: code.clone(), held: value.clone() }).collect()
+        self.lock_links().iter().map(Record::of_link).collect()
     }
 
     /// Stores the records that are newer than the stored versions.

@@ -3,14 +3,18 @@
 use netsplit_runtime::system::parameters::Parameters;
 
 use super::coordinator::Coordinator;
+use super::envelope::Envelope;
 use super::hints::HintStore;
 use super::message::Request;
 use super::parameters;
-use super::quorums::{Quorum, QuorumRule};
+use super::quorums::QuorumRule;
 use super::register::Register;
 use super::replica::{self, Replica};
+use super::server::Server;
+use super::transfer::Transfer;
 use super::variant::VariantConfig;
 use super::version::VersionGenerator;
+use super::view::{DurableView, View};
 use crate::node::fail_stop::FailStop;
 use crate::node::{Node, NodeFuture};
 use crate::servers::serve;
@@ -23,7 +27,7 @@ pub(super) fn start(node: Node, parameters: Parameters) -> NodeFuture {
 
 /// Like [`start`], but `alter` introduces a bug that no parameter can express.
 pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOnce(&mut VariantConfig)) -> NodeFuture {
-    let region_sizes = parameters::region_sizes(parameters, node.peers.len() + 1);
+    let region_sizes = parameters::region_sizes(parameters, node.lifecycle.founders().members.len());
     let mut variant = VariantConfig::new(parameters, &region_sizes);
     alter(&mut variant);
 
@@ -41,9 +45,14 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
             replica.version_time(code).map(|time| (time, 0))
         });
 
+        let view = DurableView::open(&node.disk)?;
+        view.merge(&View::of_member(node.lifecycle.member()))?;
+        view.merge(&View::of_list(&node.lifecycle.members()))?;
+        let server = Server::new(replica.clone(), view);
+
         let uses_hints = variant.hinted_handoff.is_some();
         let hints = if uses_hints { Some(HintStore::open(&node, &replica, fail_stop.clone())?) } else { None };
-        let coordinator = Coordinator::new(&node, replica.clone(), hints.clone(), variant.is_sloppy);
+        let coordinator = Coordinator::new(&node, server.clone(), hints.clone(), variant, &region_sizes);
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
         }
@@ -51,15 +60,15 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
             coordinator.announce_restart();
         }
 
-        let read_quorum = Quorum::new(variant.read_quorum, &node, &region_sizes);
-        let write_quorum = Quorum::new(variant.write_quorum, &node, &region_sizes);
-        let links = Register { coordinator, version_generator, variant, read_quorum, write_quorum };
+        Transfer { node: node.clone(), server: server.clone(), coordinator: coordinator.clone(), variant }.start();
+
+        let links = Register { coordinator, version_generator, variant };
         let peers = node.peers.clone();
-        let handler = async move |_, request| {
-            if let (Request::Restarted, Some(hints)) = (&request, &hints) {
+        let handler = async move |_, request: Envelope<Request>| {
+            if let (Request::Restarted, Some(hints)) = (&request.message, &hints) {
                 hints.resend_all(&peers, &replica);
             }
-            replica.handle_request(request).await
+            server.handle(request).await
         };
         fail_stop.run_until_disk_failure(serve(&node, api::router(links), handler)).await
     })

@@ -18,6 +18,7 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::node::Node;
 use crate::node::disk::{DiskFault, SimulatedDisk};
+use crate::node::lifecycle::Lifecycle;
 use crate::node::fail_stop::FailStop;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::{Cluster, standalone_node};
@@ -215,8 +216,8 @@ fn without_write_back_a_later_read_can_return_the_old_target() {
 fn regions_take_the_nodes_in_the_order_of_their_numbers() {
     let names =
         |numbers: &[usize]| -> Vec<Arc<str>> { numbers.iter().map(|number| format!("n{number}").into()).collect() };
-    let peers = names(&[1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
-    let n10 = Node { peers, ..standalone_node("n10", &SimulatedDisk::default()) };
+    let lifecycle = Lifecycle::fixed(&"n10".into(), names(&Vec::from_iter(1..=11)));
+    let n10 = Node { lifecycle, ..standalone_node("n10", &SimulatedDisk::default()) };
     let quorum = Quorum::new(QuorumRule::Local, &n10, &[8, 3]);
     assert!(quorum.is_met_by(&names(&[9, 11])));
     assert!(!quorum.is_met_by(&names(&[1, 2, 3, 4, 5, 6, 7, 8, 10])));

@@ -19,6 +19,22 @@ pub(super) struct VariantConfig {
     pub(super) is_sloppy: bool,
     /// The handoff policy for hints, or `None` if hinted handoff is disabled.
     pub(super) hinted_handoff: Option<HandoffPolicy>,
+    pub(super) refill: Refill,
+    /// Whether a round starts again when a reply shows that a node has a new disk.
+    pub(super) uses_crash_vectors: bool,
+    /// Whether a request needs a majority of the previous members too during a resize.
+    pub(super) needs_both_lists: bool,
+}
+
+/// How a node with a new disk gets the links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Refill {
+    /// It copies from a replica of every write quorum, and serves nothing until then.
+    BeforeServing,
+    /// It serves at once, and copies in the meantime.
+    InBackground,
+    /// It copies from the first replica that replies.
+    FromOnePeer,
 }
 
 /// When a read writes its value back, so that later reads cannot return an older value.

@@ -4,7 +4,7 @@ use super::variant::{CORRECT_CONFIG, start};
 use crate::system::description::SystemDescription;
 use crate::system::{FsyncPolicy, Level, Offer, System, claims};
 
-/// The nemeses that Redis tolerates when it syncs before every reply: the minimum set plus disk faults.
+/// The nemeses that Redis tolerates when it syncs before every reply: the minimum set, disk faults and resizes.
 const TOLERATED_NEMESES: &[&str] = &[
     "none",
     "partition",
@@ -22,6 +22,7 @@ const TOLERATED_NEMESES: &[&str] = &[
     "slow-disk",
     "disk-full",
     "failed-sync",
+    "resize",
 ];
 
 /// The link shortener on a single Redis server. It is linearizable, and available only on nodes that can reach Redis.

@@ -41,6 +41,8 @@ pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
         let pool = Pool::new(&node, timeout * node.net.timeout_scale());
         let max_attempts = threshold!(&node, "cas-attempts", usual = api::MAX_CAS_ATTEMPTS, small = 2);
         let links = RedisLinks { pool, cache, config, max_attempts };
+        // The nodes have no data, so a resize moves none.
+        node.lifecycle.on_members(async |_| ());
         http::serve(&node.net, api::router(links)).await
     })
 }

@@ -19,6 +19,7 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 use super::nemeses::{FaultScope, has_family};
+use super::operations::choose_operation;
 use super::size::{example_duration, example_nodes};
 use super::workloads::WorkloadTurn;
 use crate::plan::{Config, Setting};
@@ -73,6 +74,12 @@ fn choose(registry: &Registry, system: &System, seed: u64, config: &Config) -> C
         faults.extend((!is_dense && rng.random()).then_some(&CHAIN));
     }
     let mut nemesis = scope.join_allowed(&faults);
+
+    // An operation joins the other faults instead of replacing them, so it takes no seed away from them.
+    let can_operate = has_default_faults && varies_world && !config.core;
+    if let Some(operation) = choose_operation(registry, system, seed, &nemesis).filter(|_| can_operate) {
+        nemesis = format!("{nemesis},{}", operation.name);
+    }
 
     // The system's own code declares its thresholds and its actions.
     let hooks = registry.hooks(system);

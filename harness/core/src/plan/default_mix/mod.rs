@@ -6,6 +6,7 @@
 
 mod choices;
 mod nemeses;
+mod operations;
 mod size;
 #[cfg(test)]
 mod tests;
@@ -25,6 +26,7 @@ use crate::hooks::Hooks;
 use crate::registry::Registry;
 pub use nemeses::join_tolerated_nemeses;
 use nemeses::tolerates_all;
+pub(crate) use operations::claimed_operations;
 pub(crate) use size::is_example;
 pub use size::{example_duration, example_nodes};
 pub(crate) use workloads::can_confirm;
@@ -67,7 +69,14 @@ fn rust_campaign_nemeses(system: &System, hooks: &Hooks) -> Vec<String> {
         names.extend((!hooks.actions.is_empty()).then_some(COMMAND.name));
         names.join(",")
     };
-    std::iter::once(SWARM.name.to_owned()).chain(scenarios.iter().map(with_hooks)).collect()
+    let mut nemeses: Vec<String> =
+        std::iter::once(SWARM.name.to_owned()).chain(scenarios.iter().map(with_hooks)).collect();
+
+    let operations: Vec<&str> = claimed_operations(system).iter().map(|nemesis| nemesis.name).collect();
+    if !operations.is_empty() {
+        nemeses.push(format!("{},{}", operations.join(","), PARTITION.name));
+    }
+    nemeses
 }
 
 /// Returns the default nemeses of a campaign for `system` in `registry`.

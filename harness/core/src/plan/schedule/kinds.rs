@@ -14,8 +14,13 @@ pub(super) fn fault_kinds() -> &'static [&'static str] {
 }
 
 /// Nemeses whose fault has another name in a schedule, as `(nemesis, kind)`.
-const NEMESIS_TO_KIND: [(&str, &str); 4] =
-    [("partition", "cut"), ("flapping", "flap"), ("bandwidth", "throttle"), ("bit-flip", "flip-bit")];
+const NEMESIS_TO_KIND: [(&str, &str); 5] = [
+    ("partition", "cut"),
+    ("flapping", "flap"),
+    ("bandwidth", "throttle"),
+    ("bit-flip", "flip-bit"),
+    ("resize", "leave"),
+];
 
 /// Returns the fault kind that a name or an alias refers to.
 pub(super) fn resolve_kind(name: &str) -> Option<&'static str> {

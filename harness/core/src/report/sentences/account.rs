@@ -269,6 +269,9 @@ pub(crate) fn describe_stop(family: &str) -> &'static str {
         "power-loss" => "lost power",
         "pause" => "paused",
         "amnesia" => "lost all files",
+        "replace" => "was replaced",
+        "restore" => "was restored from a backup",
+        "stop" => "exited for a deploy",
         _ => "crashed",
     }
 }

@@ -43,6 +43,8 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("committed-entry-missing", "Lost log entry", "elected a leader that lacked a committed entry"),
     ("committed-entry-removed", "Lost log entry", "removed a committed entry from a log"),
     ("forgotten-promise", "Lost state", "forgot state that another node relied on"),
+    ("incomplete-refill", "Incomplete refill", "served from a new disk that lacked a write"),
+    ("early-change-of-voters", "Early change of voters", "changed its voters before a commit in the leader's term"),
     ("forgotten-vote", "Lost vote", "forgot a vote in a restart"),
     ("leader-without-majority", "Leader without a majority", "elected a leader with too few votes"),
     ("nodes-disagree", "Disagreement", "let two nodes decide differently"),

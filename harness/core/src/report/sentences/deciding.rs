@@ -132,7 +132,8 @@ impl Writer<'_, '_> {
             LossKind::Stopped { family, durability, is_permanent } => {
                 let detail = match (*family, durability) {
                     _ if *is_permanent => " and never restarted",
-                    ("amnesia", _) => "",
+                    ("amnesia" | "replace", _) => "",
+                    ("restore", _) => " that lacked the write",
                     (_, Durability::Memory) => " while the write was only in memory",
                     ("power-loss", Durability::Unsynced) => " before the write was synced",
                     _ => " and restarted without the write",

@@ -107,6 +107,17 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
         Fault::Amnesia { .. } => {
             (format!("disk loss on {subject}"), format!("{subject} {verb} down and lost all data on disk"))
         }
+        Fault::Replace { .. } => (
+            format!("replacement of {subject}"),
+            format!("{subject} {verb} lost, and not yet replaced with an empty host"),
+        ),
+        Fault::Restore { .. } => (
+            format!("restore of {subject}"),
+            format!("the changes on {subject} were newer than the backup from which it then restarted"),
+        ),
+        Fault::Leave { .. } => {
+            (format!("removal of {subject}"), format!("{subject} {verb} not on the operator's member list"))
+        }
         Fault::FlipBit { .. } => {
             (format!("disk corruption on {subject}"), format!("{subject} {verb} down while a bit on disk was flipped"))
         }
@@ -174,7 +185,7 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
     }
 }
 
-/// Returns the clause for a fault that only real programs can have.
+/// Returns the clause for a fault that acts on a program.
 fn program_fault_clause(fault: &Fault, subject: &str, verb: &str) -> String {
     match fault {
         Fault::Stop { .. } => format!("{subject} {verb} shutting down or down after a stop signal"),

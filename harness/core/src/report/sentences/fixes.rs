@@ -2,17 +2,40 @@
 
 use super::formatting::{format_list, references};
 use super::guarantee;
+use crate::judge::Overall;
 use crate::judge::attribution::{Attribution, Change, Price};
 use crate::report::facts::context::ReportContext;
+use netsplit_nemesis::family::Family;
 
-/// Returns the line, or `None` if no experiment has looked for a fix.
+/// Returns the line, or `None` if no fix is known and no experiment has looked for one.
 pub(crate) fn fix_line(context: &ReportContext<'_>) -> Option<String> {
+    if let Some(advice) = advise_replacement(context) {
+        return Some(advice);
+    }
     if let Some(attribution) = context.attribution {
         return Some(describe_fix(context, attribution));
     }
     (Attribution::is_possible(context) && context.case.settings().has_known_design).then(|| {
         let property = guarantee::for_run(context).name;
         format!("The experiments found no setting or related design that guarantees {property} in this situation.")
+    })
+}
+
+/// Returns the advice for a run whose only untolerated fault is `amnesia`, if the design tolerates an announced loss.
+fn advise_replacement(context: &ReportContext<'_>) -> Option<String> {
+    let case = context.case;
+    let mut families = case.families_in_plan();
+    let amnesia = families.iter_mut().find(|family| **family == Family::Amnesia.name())?;
+    *amnesia = Family::Replace.name();
+
+    let is_tolerated = case.system.claim_under(&families).is_some_and(|claim| !claim.weakened);
+    let is_unannounced_loss = case.has_unclaimed_faults() && case.settings().has_known_design;
+    (context.results.overall == Overall::Invalid && is_tolerated && is_unannounced_loss).then(|| {
+        format!(
+            "An empty node must catch up before it counts toward a majority. `{}` does so when the node is told that it is \
+             a replacement, as in the fault `replace`. Under `amnesia`, nobody tells it.",
+            case.system.name
+        )
     })
 }
 

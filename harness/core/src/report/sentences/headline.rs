@@ -205,6 +205,9 @@ fn format_verdict(result: &CheckerResult) -> String {
 pub(crate) const MAX_REASON_CHARS: usize = 300;
 
 fn describe_unrecovered_node(failure: &StuckNode) -> String {
+    if !failure.cause.is_final_read() {
+        return format!("Node {failure}.");
+    }
     let last_response = failure.last_answer_ms.map_or_else(
         || "No request to it ever succeeded".to_owned(),
         |ms| format!("Its last successful response was at {}", format_timestamp_ms(ms)),

@@ -4,11 +4,15 @@ use std::time::Duration;
 
 use super::formatting;
 use super::headline::MAX_REASON_CHARS;
+use crate::recording::StuckCause;
 use crate::report::facts::context::ReportContext;
 
 /// Returns the last error of the first node that failed to recover, if no checker found a violation.
 pub(crate) fn error_line(context: &ReportContext<'_>) -> Option<String> {
     let stuck_node = context.results.stuck.first().filter(|_| context.counterexample().is_none())?;
+    if stuck_node.cause == StuckCause::Operation {
+        return Some(format!("{stuck_node}."));
+    }
     Some(format!(
         "The last request to {} failed: {}.{}",
         stuck_node.node,

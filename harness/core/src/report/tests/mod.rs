@@ -396,7 +396,12 @@ fn reports_unrecovered_nodes_and_why_a_checker_is_inconclusive() {
     let history = stale_read_history("x");
     let cause = Cause::Undecided("no read".into());
     let mut results = build_results(&history, Overall::Unknown, Verdict::Unknown(cause));
-    results.stuck = vec![StuckNode { node: "n2".into(), last_answer_ms: Some(1500), reason: "503".into() }];
+    results.stuck = vec![StuckNode {
+        node: "n2".into(),
+        last_answer_ms: Some(1500),
+        reason: "503".into(),
+        cause: crate::recording::StuckCause::FinalRead,
+    }];
     for text in SampleRun::new(history, results).render_all_formats() {
         assert!(text.contains("could not decide: no read"), "{text}");
         assert!(text.contains("Node n2 failed to recover") && text.contains("1.500 s"), "{text}");

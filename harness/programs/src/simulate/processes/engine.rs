@@ -16,6 +16,7 @@ use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{
     Carrier, Cluster, End, Engine, Error, Event, GapKind, InitialEntry, Program, RealTime, Refusal,
 };
+use netsplit_runtime::node::lifecycle::StartReason;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::assertions::AssertionCapture;
@@ -28,6 +29,7 @@ use super::host::HostCommand;
 use super::links::SimulatedLinks;
 use super::log::LogFile;
 use super::machine::MachineState;
+use super::new_disks::with_start_reason;
 use super::output_limits::{self, StdoutMeter};
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
@@ -104,6 +106,10 @@ pub(super) struct ProgramNode {
     pub(super) initial_entries: Vec<(PathBuf, InitialEntry)>,
     /// Whether the node's directory is fresh, so that its initial files still have to be written.
     pub(super) needs_initial_files: bool,
+    /// Why the next process starts.
+    pub(super) start_reason: StartReason,
+    /// The archive of the node's files that a `restore` fault has made.
+    pub(super) backup: Option<Vec<u8>>,
     /// The number of times that the host has started a process.
     pub(super) start_count: u64,
     /// The channel to the host's current task.
@@ -306,6 +312,8 @@ impl ProgramNode {
             initial_files: files,
             initial_entries: Vec::new(),
             needs_initial_files: true,
+            start_reason: StartReason::Ordinary,
+            backup: None,
             start_count: 0,
             commands_tx: None,
             stdout_tx: None,
@@ -389,9 +397,10 @@ impl ProgramsState {
 
     /// Starts the preparation program if the node is being prepared, and otherwise the main program.
     fn start_current_program(&mut self, node_index: usize) -> Result<(), ProgramError> {
-        let ProgramNode { id, program, prepare_program, is_preparing, .. } = &self.nodes[node_index];
+        let ProgramNode { id, program, prepare_program, is_preparing, start_reason, .. } = &self.nodes[node_index];
         self.services.record_start(node_index, *is_preparing, self.engine.now());
-        let result = self.engine.start(*id, prepare_program.as_ref().filter(|_| *is_preparing).unwrap_or(program));
+        let program = prepare_program.as_ref().filter(|_| *is_preparing).unwrap_or(program);
+        let result = self.engine.start(*id, &with_start_reason(program, *start_reason));
         result.map_err(|error| self.start_error(node_index, error))
     }
 

@@ -46,6 +46,7 @@ mod links;
 mod log;
 mod machine;
 mod monotonic;
+mod new_disks;
 mod open_requests;
 mod output_limits;
 mod platform_support;

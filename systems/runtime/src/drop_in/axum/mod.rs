@@ -6,6 +6,8 @@ use std::future::{Future, IntoFuture, pending};
 use std::io;
 use std::net::SocketAddr;
 
+use crate::net::drain::OpenRequests;
+
 #[doc(no_inline)]
 pub use ::axum::*;
 use futures::future::LocalBoxFuture;
@@ -56,7 +58,7 @@ impl IntoFuture for Serve {
                     connection = self.listener.accept_stream() => connection?,
                 };
 
-                let task = serve_connection(stream, self.service.make_router(peer));
+                let task = serve_connection(stream, self.service.make_router(peer), OpenRequests::default());
                 if is_standalone() {
                     Net::standalone().spawn(task);
                 } else {

@@ -18,6 +18,7 @@ use super::table::{ConnectionId, Table};
 use super::wire::Wire;
 use crate::net::conditions::LinkConditions;
 use crate::node::PEER_PORT;
+use crate::node::lifecycle::operated::OPERATOR_PORT;
 use crate::sync::Mutex;
 
 /// The kernel of a simulated host, which outlives the host's process. Clones refer to the same kernel.
@@ -132,7 +133,7 @@ impl Kernel {
 
     /// Returns whether the process listens on a port that clients can use.
     pub fn serves_clients(&self) -> bool {
-        self.lock().table.listening_ports().any(|port| port != PEER_PORT)
+        self.lock().table.listening_ports().any(|port| ![PEER_PORT, OPERATOR_PORT].contains(&port))
     }
 
     /// Returns the healthy connections that this host has opened to another host, `server`.

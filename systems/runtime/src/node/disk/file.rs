@@ -38,6 +38,10 @@ impl File {
         Version { length_bytes: self.bytes.len(), overwrite_count: self.overwrite_count }
     }
 
+    pub(super) fn durable_copy(&self) -> SharedFile {
+        Arc::new(Mutex::new(File { bytes: self.bytes.clone(), synced_bytes: self.bytes.len(), ..File::default() }))
+    }
+
     pub(super) fn is_dirty(&self) -> bool {
         self.synced_bytes < self.bytes.len() || !self.pending_overwrites.is_empty()
     }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 use crate::annotations::storage::Place;
-pub use simulated::{DiskFault, SimulatedDisk};
+pub use simulated::{Backup, DiskFault, SimulatedDisk};
 
 /// The error returned by a failed disk operation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -38,6 +38,10 @@ pub struct DiskFault {
 #[derive(Clone, Debug, Default)]
 pub struct SimulatedDisk(Arc<Mutex<DiskState>>);
 
+/// The files of a simulated disk at one time.
+#[derive(Debug)]
+pub struct Backup(Tree);
+
 #[derive(Debug, Default)]
 pub(super) struct DiskState {
     pub(super) tree: Tree,
@@ -91,6 +95,16 @@ impl SimulatedDisk {
     /// Deletes all files. Returns the number of bytes lost.
     pub fn wipe(&self) -> usize {
         std::mem::take(&mut self.lock_state().tree).size_bytes()
+    }
+
+    /// Copies all files, including the data that has not been synced.
+    pub fn back_up(&self) -> Backup {
+        Backup(self.lock_state().tree.durable_copy())
+    }
+
+    /// Replaces all files with those of `backup`.
+    pub fn restore(&self, backup: Backup) {
+        self.lock_state().tree = backup.0;
     }
 
     /// Flips one bit in the byte that is `at_permille` thousandths of the way through all stored data. Returns `false`

@@ -55,6 +55,18 @@ impl Tree {
         })
     }
 
+    /// Returns a separate tree with the same contents, all of which are durable.
+    pub(super) fn durable_copy(&self) -> Tree {
+        let mut entries = self.entries.clone();
+        for entry in entries.values_mut() {
+            if let Entry::File(file) = entry {
+                let copy = file.lock().durable_copy();
+                *file = copy;
+            }
+        }
+        Tree { entries, ..Tree::default() }
+    }
+
     pub(super) fn size_bytes(&self) -> usize {
         self.files().map(|(_, file)| file.lock().bytes.len()).sum()
     }

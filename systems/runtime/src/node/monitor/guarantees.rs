@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Invariant, InvariantMonitor, Observation};
+use crate::node::lifecycle::Member;
 
-/// The state that each node has acknowledged as durable. For each node, kind and key, it stores a version that never
+/// The state that each node has acknowledged as durable. For each member, kind and key, it stores a version that never
 /// decreases.
 #[derive(Debug, Default)]
-pub(super) struct AcknowledgedState(BTreeMap<(Arc<str>, &'static str), BTreeMap<String, AcknowledgedVersion>>);
+pub(super) struct AcknowledgedState(BTreeMap<(Member, &'static str), BTreeMap<String, AcknowledgedVersion>>);
 
 /// The highest acknowledged version of an item, and the first observation of that version.
 type AcknowledgedVersion = ((u64, u64), Observation);
@@ -30,12 +31,23 @@ impl InvariantMonitor {
         }
     }
 
+    /// Forgets the agreed values, because the host that decided them has lost its data.
+    pub fn forget_agreements(&self) {
+        self.lock_state().first_observations.retain(|invariant, _| !matches!(invariant, Invariant::Agreed(..)));
+    }
+
     /// Records that `node` acknowledged to another node that an item is durable at version `version` or higher.
     pub fn record_acknowledged(&self, node: &Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
+        let member = self.lock_state().member(node);
+        self.record_acknowledged_by(&member, kind, key, version);
+    }
+
+    /// Like [`InvariantMonitor::record_acknowledged`], for an acknowledgment that may come from an earlier disk of the node.
+    pub fn record_acknowledged_by(&self, member: &Member, kind: &'static str, key: &str, version: (u64, u64)) {
         let mut state = self.lock_state();
-        let acknowledged_items = state.acknowledged_items.0.entry((node.clone(), kind)).or_default();
+        let acknowledged_items = state.acknowledged_items.0.entry((member.clone(), kind)).or_default();
         if acknowledged_items.get(key).is_none_or(|(known_version, _)| *known_version < version) {
-            acknowledged_items.insert(key.to_owned(), (version, Observation::new(node, 0)));
+            acknowledged_items.insert(key.to_owned(), (version, Observation::new(&member.name, 0)));
         }
     }
 
@@ -48,7 +60,7 @@ impl InvariantMonitor {
         recovered_version: impl Fn(&str) -> Option<(u64, u64)>,
     ) {
         let mut state = self.lock_state();
-        let Some(acknowledged_items) = state.acknowledged_items.0.get(&(node.clone(), kind)) else { return };
+        let Some(acknowledged_items) = state.acknowledged_items.0.get(&(state.member(node), kind)) else { return };
         let lost_item = acknowledged_items.iter().find(|(key, (version, _))| recovered_version(key) < Some(*version));
         if let Some((key, (_, first_observation))) = lost_item.map(|(key, entry)| (key.clone(), entry.clone())) {
             state.record_violation(

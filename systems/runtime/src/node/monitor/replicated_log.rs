@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Invariant, InvariantMonitor, Observation};
+use crate::node::lifecycle::Member;
 
 /// The log entries that are known to be committed.
 #[derive(Debug, Default)]
@@ -14,8 +15,8 @@ pub(super) struct CommittedEntries {
     /// For each index, the term of the first node that reported the commit. The entry was committed in that term or
     /// earlier. A leader from an earlier term need not have the entry, and may report its leadership late.
     commit_terms: BTreeMap<u64, u64>,
-    /// For each node, the highest committed index that its log is known to contain.
-    stored_index_by_node: BTreeMap<Arc<str>, u64>,
+    /// For each member, the highest committed index that its log is known to contain.
+    stored_index_by_member: BTreeMap<Member, u64>,
 }
 
 impl InvariantMonitor {
@@ -32,7 +33,8 @@ impl InvariantMonitor {
         let mut state = self.lock_state();
         let highest_committed_index =
             state.committed_entries.commit_terms.last_key_value().map_or(0, |(index, _)| *index);
-        let stored_index = state.committed_entries.stored_index_by_node.get(node).copied().unwrap_or(0);
+        let member = state.member(node);
+        let stored_index = state.committed_entries.stored_index_by_member.get(&member).copied().unwrap_or(0);
         let first_commit_at = |index: u64| state.first_observations.get(&Invariant::Committed(index)).cloned();
         if let Some(first_commit) = first_commit_at(stored_index)
             && term_at(stored_index) != Some(first_commit.term)
@@ -53,7 +55,17 @@ impl InvariantMonitor {
             && first_commit_at(common_index)
                 .is_some_and(|first_commit| term_at(common_index) == Some(first_commit.term))
         {
-            state.committed_entries.stored_index_by_node.insert(node.clone(), common_index);
+            state.committed_entries.stored_index_by_member.insert(member, common_index);
+        }
+    }
+
+    /// Checks that `node`, the leader of `term`, may change the voters now.
+    pub fn check_change_of_voters(&self, node: &Arc<str>, term: u64) {
+        let mut state = self.lock_state();
+        let commits = state.first_observations.range(Invariant::Committed(0)..=Invariant::Committed(u64::MAX));
+        if commits.rev().all(|(_, commit)| commit.term != term) {
+            let change = Observation::new(node, term);
+            state.record_violation(Invariant::VotersChanged(term), change.clone(), change);
         }
     }
 

@@ -1,0 +1,153 @@
+//! Tests of deploys, replacements, restores and resizes.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use netsplit::checker::Kind;
+use netsplit::judge::Overall;
+use netsplit::nemesis::{CutKind, Fault, Step, Target};
+use netsplit::pipeline::Trial;
+use netsplit::plan::{BadConfig, Case, Config, Plan};
+use netsplit::recording::StuckCause;
+use netsplit::registry::Registry;
+
+fn on(host: &str) -> Vec<Target> {
+    vec![Target::Host(host.to_owned())]
+}
+
+/// Plans six seconds of load on three nodes. The times of the `steps` count from the start of the main phase.
+fn plan(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Result<Case, BadConfig> {
+    let config = Config {
+        system: system.into(),
+        workload: workload.into(),
+        nemesis: "none".into(),
+        nodes: 3,
+        rate: 20,
+        time_limit: Duration::from_secs(6),
+        ..Config::default()
+    };
+    let case = Case::generate(1, &config, &Registry::builtin())?;
+
+    let to_step =
+        |((at_ms, lasts_ms, fault), id)| Step { id, at_ms: case.start_ms + at_ms, lasts_ms, mid_sync: false, fault };
+    let schedule = steps.into_iter().zip(0..).map(to_step).collect();
+    case.with_plan(Plan { schedule, nemesis: "schedule".into(), ..case.plan.clone() })
+}
+
+fn run(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Trial {
+    Trial::run(plan(system, workload, steps).expect("the plan is valid")).expect("the run is simulated")
+}
+
+fn on_each_node(fault: fn(Vec<Target>) -> Fault) -> Vec<(u64, u64, Fault)> {
+    ["n1", "n2", "n3"].map(|node| (2000, 100, fault(on(node)))).into()
+}
+
+#[test]
+fn replacing_every_host_loses_no_write_but_unannounced_losses_do() {
+    for system in ["quorum", "raft"] {
+        let replaced = run(system, "set", on_each_node(|hosts| Fault::Replace { hosts }));
+        assert_eq!(replaced.results.overall, Overall::Valid, "{system}");
+
+        let erased = run(system, "set", on_each_node(|hosts| Fault::Amnesia { hosts }));
+        assert_eq!(erased.results.overall, Overall::Invalid, "{system}");
+    }
+}
+
+#[test]
+fn an_operation_starts_when_the_last_is_complete() {
+    let trial = run("raft", "set", on_each_node(|hosts| Fault::Replace { hosts }));
+
+    let impacts: Vec<_> = trial.recording.impacts.values().collect();
+    assert_eq!(impacts.len(), 3);
+    for pair in impacts.windows(2) {
+        assert_eq!(pair[1].begun_ms, pair[0].completed_ms);
+        assert!(pair[1].completed_ms > pair[1].begun_ms.map(|begun_ms| begun_ms + 100));
+    }
+}
+
+#[test]
+fn an_operation_that_waits_beyond_the_main_phase_is_skipped() {
+    let isolation = Fault::Isolate { kind: CutKind::Drop, hosts: on("n1") };
+    let mut steps = vec![(1900, 10_000, isolation)];
+    steps.extend(on_each_node(|hosts| Fault::Replace { hosts }));
+    let trial = run("quorum", "set", steps);
+
+    let skipped: Vec<bool> = trial.recording.impacts.values().map(|impact| impact.is_skipped).collect();
+    assert_eq!(skipped, [false, false, true, true]);
+    assert_eq!(trial.results.overall, Overall::Valid);
+}
+
+#[test]
+fn an_operation_that_never_completes_is_a_failure_to_recover() {
+    let hosts = [on("n1"), on("n2")].concat();
+    let trial = run("quorum", "set", vec![(2000, 100, Fault::Replace { hosts })]);
+
+    let stuck = trial.results.stuck.iter().filter(|stuck| stuck.cause == StuckCause::Operation);
+    assert_eq!(stuck.map(|stuck| &*stuck.node).collect::<Vec<_>>(), ["n1", "n2"]);
+    assert_eq!(trial.results.overall, Overall::Liveness);
+}
+
+#[test]
+fn a_rolling_deploy_fails_no_request() {
+    for system in ["quorum", "raft", "crdt", "redis"] {
+        let trial = run(system, "retarget", on_each_node(Fault::graceful_stop));
+
+        let exits = trial.recording.history.events().filter(|event| event.f == "exit");
+        assert_eq!(exits.count(), 3, "{system}");
+        let failure =
+            trial.recording.history.client_events().find(|event| matches!(event.kind, Kind::Fail | Kind::Info));
+        assert_eq!(failure.and_then(|event| event.error), None, "{system}");
+    }
+}
+
+#[test]
+fn a_node_that_is_added_gets_requests_only_after_it_has_joined() {
+    for system in ["quorum", "raft", "crdt", "redis-ring"] {
+        let case = plan(system, "set", Vec::new()).unwrap();
+        let step = Step { id: 0, at_ms: 0, lasts_ms: 3000, mid_sync: false, fault: Fault::Leave { hosts: on("n3") } };
+        let trial = Trial::run(case.with_plan(Plan { schedule: vec![step], ..case.plan.clone() }).unwrap()).unwrap();
+        assert_eq!(trial.results.overall, Overall::Valid, "{system}");
+
+        let joined_at = Duration::from_millis(trial.recording.impacts[&0].completed_ms.expect("the node has joined"));
+        let first_request = trial.recording.history.client_events().find(|event| event.node == Some("n3")).unwrap();
+        assert!(joined_at.as_secs() >= 3 && first_request.time >= joined_at, "{system}");
+    }
+}
+
+#[test]
+fn a_cluster_shrinks_to_one_node_and_grows_again() {
+    for (system, workload) in [("quorum", "set"), ("raft", "set"), ("crdt", "set"), ("ping-pong", "ping")] {
+        for leaving in [["n1", "n2"], ["n2", "n3"]] {
+            let trial = run(system, workload, vec![(1500, 2500, Fault::Leave { hosts: leaving.map(on).concat() })]);
+            assert_eq!(trial.results.overall, Overall::Valid, "{system} without {leaving:?}");
+            assert_eq!(trial.recording.impacts[&0].counts["changes of the members"], 2);
+        }
+    }
+}
+
+#[test]
+fn only_a_design_that_claims_resizes_is_resized() {
+    for system in ["quorum:r=1", "quorum:r=2:w=2", "quorum:regions=2-1", "redis-failover"] {
+        let error = plan(system, "set", vec![(1000, 1000, Fault::Leave { hosts: on("n3") })]).unwrap_err();
+        assert!(error.to_string().contains("cannot be resized"), "{system}: {error}");
+    }
+}
+
+#[test]
+fn the_caches_agree_with_a_restored_redis() {
+    for system in ["redis-cache", "redis-ring"] {
+        // The load ends with the restore, so no later write can repair a cache.
+        let trial = run(system, "retarget", vec![(1000, 5000, Fault::Restore { hosts: on("redis") })]);
+        assert_eq!(trial.results.overall, Overall::Invalid, "{system} lost the writes since the backup");
+
+        let backup_at = Duration::from_millis(trial.case.start_ms + 1000);
+        let operations = trial.recording.history.operations().unwrap();
+        let lost_writes = operations.iter().filter(|write| write.f() == "write" && write.invocation().time > backup_at);
+        let lost_urls: BTreeSet<_> = lost_writes.map(|write| write.argument()).collect();
+        let mut final_reads =
+            operations.iter().filter(|read| read.invocation().time >= trial.case.settled_at()).peekable();
+
+        assert!(!lost_urls.is_empty() && final_reads.peek().is_some());
+        assert!(final_reads.all(|read| read.response().is_some_and(|url| !lost_urls.contains(url))), "{system}");
+    }
+}
