@@ -60,6 +60,9 @@ pub trait Client {
     /// Stops the client from failing over to other nodes. The final reads must show each node's own data and confirm
     /// that the node has recovered.
     fn stop_failover(&mut self) {}
+
+    /// Closes any idle connection to `node`, because another client has found that its own connection is dead.
+    fn disconnect(&mut self, _node: &str) {}
 }
 
 /// The response to an operation, or the reason why there is none.
@@ -82,5 +85,9 @@ struct HttpWorkloadClient<F> {
 impl<F: AsyncFn(&mut http::Client, &Arc<str>, &Op) -> OpResult> Client for HttpWorkloadClient<F> {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin((self.invoke)(&mut self.client, node, op))
+    }
+
+    fn disconnect(&mut self, node: &str) {
+        self.client.disconnect(node);
     }
 }

@@ -138,6 +138,11 @@ pub struct Workload {
 }
 
 impl Workload {
+    /// Returns whether any node can serve each request. The requests of other workloads may be about the node that gets them.
+    pub fn can_use_any_node(&self) -> bool {
+        self.needs.contains(&Offer::Links)
+    }
+
     /// Returns the operations' data type, or `None` if they cannot reveal a lost write. A workload declares this through
     /// its checkers, so a workload that adapts an existing workload inherits its data type.
     pub fn data_type(&self) -> Option<DataType> {

@@ -1,5 +1,6 @@
 //! Measures pauses: the periods in which clients get no successful response.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -15,6 +16,18 @@ use crate::recording::action_record::is_success;
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion().filter(|completion| is_success(*completion)).map(|completion| completion.time)
+}
+
+/// Returns the first attempt of each request, with the time at which any of its attempts was served.
+pub fn requests<'h>(recording: &Recording, operations: &[Operation<'h>]) -> Vec<(Operation<'h>, Option<Duration>)> {
+    let first_attempt = |attempt: &Operation<'_>| recording.retries.get(&attempt.invocation().index).copied();
+    let served_retries: BTreeMap<u64, Duration> =
+        operations.iter().filter_map(|attempt| first_attempt(attempt).zip(served_at(attempt))).collect();
+
+    let with_time = |request: &Operation<'h>| {
+        (*request, served_at(request).or_else(|| served_retries.get(&request.invocation().index).copied()))
+    };
+    operations.iter().filter(|attempt| first_attempt(attempt).is_none()).map(with_time).collect()
 }
 
 /// The periods in which a health check knows that a node is stopped or unreachable.

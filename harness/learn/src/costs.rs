@@ -97,6 +97,7 @@ fn plan_writes(system: &str, registry: &Registry, latency: LinkLatency, measured
     let Case { plan, workload, .. } = &mut case;
     plan.clear_final_ops();
     plan.quiet_ms = 0;
+    plan.retries_requests = false;
     if !plan.scripts.iter().flatten().all(|request| (workload.pure)(&request.op)) {
         plan.scripts.iter_mut().for_each(|script| script.retain(|request| !(workload.pure)(&request.op)));
     }

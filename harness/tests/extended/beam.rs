@@ -84,6 +84,13 @@ fn partitioned_cache_misses_links_unless_it_falls_back_to_redis() {
     run_and_read_report(&dir, "cache-fixed", 0);
 }
 
+#[test]
+fn a_ring_that_follows_the_connected_nodes_has_two_owners_in_a_partition() {
+    let dir = build_example("shortener");
+    assert!(run_and_read_report(&dir, "ring-connected", 1).contains("Stale read"));
+    run_and_read_report(&dir, "ring", 0);
+}
+
 /// A client request that is independent of the workload.
 #[derive(Clone, Copy)]
 enum Request {

@@ -52,6 +52,9 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
         ["redis", "quorum", "raft", "crdt"].map(|system| &*screen[&(system.into(), "Up in a partition".into())]);
     assert_eq!(screen[&("crdt".into(), "Lost writes".into())], "by host loss, races, clock skew");
     assert_eq!(screen[&("redis".into(), "Lost writes".into())], "none unless Redis is lost");
+    let losses = ["redis", "quorum", "raft", "crdt"]
+        .map(|system| screen[&(system.into(), "Hosts replaced".into())].split(';').next().unwrap());
+    assert_eq!(losses, ["loses old writes", "no loss", "no loss", "loses new writes"]);
     let metrics = std::fs::read_to_string(out_dir.join("metrics.csv")).unwrap();
     for row in ["crdt,,during.power-loss.rpo,ms,0.000000", "redis,,during.partition.reads_served,share,0.000000"] {
         assert!(metrics.contains(row), "{row}");

@@ -35,6 +35,7 @@ mod http_power_loss;
 mod ignored_flags;
 mod init;
 mod layers;
+mod load_balancer;
 mod lost_writes;
 mod manual_commands;
 mod manual_links;

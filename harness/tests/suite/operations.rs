@@ -11,12 +11,12 @@ use netsplit::plan::{BadConfig, Case, Config, Plan};
 use netsplit::recording::StuckCause;
 use netsplit::registry::Registry;
 
-fn on(host: &str) -> Vec<Target> {
+pub(crate) fn on(host: &str) -> Vec<Target> {
     vec![Target::Host(host.to_owned())]
 }
 
 /// Plans six seconds of load on three nodes. The times of the `steps` count from the start of the main phase.
-fn plan(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Result<Case, BadConfig> {
+pub(crate) fn plan(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Result<Case, BadConfig> {
     let config = Config {
         system: system.into(),
         workload: workload.into(),
@@ -34,7 +34,7 @@ fn plan(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Result<C
     case.with_plan(Plan { schedule, nemesis: "schedule".into(), ..case.plan.clone() })
 }
 
-fn run(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Trial {
+pub(crate) fn run(system: &str, workload: &str, steps: Vec<(u64, u64, Fault)>) -> Trial {
     Trial::run(plan(system, workload, steps).expect("the plan is valid")).expect("the run is simulated")
 }
 

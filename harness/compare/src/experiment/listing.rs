@@ -9,7 +9,7 @@ use netsplit_runtime::system::Offer;
 
 use super::Experiment;
 use super::seeds::{Group, HEALTHY_RUNS};
-use crate::inputs::{Situation, has_registers};
+use crate::inputs::{Operation, Situation, has_registers};
 use crate::plans::probes::session_regions;
 use crate::plans::situations::fallible_hosts;
 use crate::plans::{Probe, Run, Scenario};
@@ -34,6 +34,9 @@ impl Experiment {
         add(Group::Partitions, &Situation::Partition);
         add(Group::Losses, &Situation::NodeLoss);
         add(Group::Losses, &Situation::RegionLoss);
+        for operation in Operation::ALL {
+            add(Group::Operations, &Situation::Operation(operation));
+        }
 
         let nemeses = self.settings.nemeses.iter().filter(|name| *name != NONE.name);
         let mut others: Vec<Situation> = nemeses.cloned().map(Situation::Nemesis).collect();
@@ -46,7 +49,7 @@ impl Experiment {
             add(Group::Nemesis(number), situation);
         }
 
-        if self.settings.situations.iter().any(|named| named.situation == Situation::PowerLoss) {
+        if self.settings.names(&Situation::PowerLoss) {
             scenarios.extend(self.power_losses().map(|scenario| (Group::PowerLoss, scenario)));
         }
         if has_registers(self.sample.workload) {
@@ -95,9 +98,27 @@ impl Experiment {
                 hosts.iter().enumerate().flat_map(pairs_from).collect()
             }
             Situation::Nemesis(_) => [vec![Vec::new()], self.kinds_of_hosts(situation)].concat(),
+            Situation::Operation(operation) if self.measures(*operation) => vec![Vec::new()],
             Situation::Schedule(_) => vec![Vec::new()],
-            Situation::Healthy | Situation::RegionLoss | Situation::PowerLoss => Vec::new(),
+            Situation::Healthy | Situation::RegionLoss | Situation::PowerLoss | Situation::Operation(_) => Vec::new(),
         }
+    }
+
+    /// Returns whether the design gets a run for `operation`. The runs of a real program or of a study's workload are
+    /// expensive, so they need a request for it.
+    fn measures(&self, operation: Operation) -> bool {
+        let compared = &self.compared_system;
+        let is_possible = match operation {
+            Operation::Resize => self.sample.nodes.len() > 1 && compared.claims(operation),
+            _ => self.sample.node_kind().unsupported_reason(operation.nemesis().families[0]).is_none(),
+        };
+        let is_usual = if compared.is_real() {
+            operation == Operation::Replace && compared.claims(operation)
+        } else {
+            compared.is_shortener()
+        };
+        is_possible
+            && (is_usual && self.settings.traffic.is_none() || self.settings.names(&Situation::Operation(operation)))
     }
 
     /// Returns one host of each kind, if the user named a nemesis that chooses among several kinds of hosts.

@@ -193,11 +193,16 @@ impl Experiment {
         Ok((observation, history))
     }
 
-    /// Returns the run with a longer fault, if the failover did not end in the first half and more time could help.
+    /// Returns the run with a longer fault, if an operation did not complete, or if the failover did not end in the first
+    /// half and more time could help.
     fn lengthen(&self, Observation { run, figures, .. }: &Observation) -> Option<Run> {
-        let downtime = figures.pause.filter(|_| run.scenario.has_long_fault())?.downtime;
         let length = run.fault_length(&self.settings);
         let scaled_length = self.settings.scaled_fault_length();
+        if figures.catch_up.is_some_and(|time| time.value.is_infinite()) && run.fault_length.is_none() {
+            return Some(Run { fault_length: Some(EXTENSION * scaled_length), ..run.clone() });
+        }
+
+        let downtime = figures.pause.filter(|_| run.scenario.has_long_fault())?.downtime;
 
         let needed = match downtime {
             Downtime::Recovered(pause) if pause <= length / 2 => return None,

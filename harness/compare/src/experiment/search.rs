@@ -90,7 +90,7 @@ impl Experiment {
     fn families(&self) -> Vec<&'static str> {
         let system = &self.compared_system;
         let is_relevant = |family: &&str| {
-            let is_named = self.settings.situations.iter().any(|named| named.situation == Situation::from_name(family));
+            let is_named = self.settings.names(&Situation::from_name(family));
             is_named || system.system.claim_under(&[family]).is_some() || system.is_shortener() && !system.is_real()
         };
         supported_families(&self.sample).filter(is_relevant).collect()

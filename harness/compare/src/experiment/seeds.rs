@@ -20,6 +20,7 @@ pub(super) enum Group {
     Staleness,
     OwnWrites,
     Convergence,
+    Operations,
 }
 
 impl Group {
@@ -35,6 +36,7 @@ impl Group {
             Group::Staleness => STRIDE - 2,
             Group::OwnWrites => STRIDE - 3,
             Group::Convergence => STRIDE - 4,
+            Group::Operations => STRIDE - 5,
         };
         seed * STRIDE as u64 + position as u64
     }

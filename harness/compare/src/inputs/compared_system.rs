@@ -1,5 +1,6 @@
 //! One design of a comparison, and what is known about it before any run.
 
+use super::Operation;
 use std::time::Duration;
 
 use netsplit_core::variant::Variant;
@@ -122,5 +123,10 @@ impl ComparedSystem {
     pub fn supports(&self, workload: &str) -> bool {
         let workload = self.registry.workload(workload);
         workload.is_ok_and(|workload| self.registry.check_supported(workload, self.system).is_ok())
+    }
+
+    /// Returns whether the system claims a guarantee during `operation`.
+    pub(crate) fn claims(&self, operation: Operation) -> bool {
+        self.system.claim_under(operation.nemesis().families).is_some()
     }
 }

@@ -10,6 +10,6 @@ pub use compared_system::ComparedSystem;
 pub(crate) use compared_system::{has_cache, has_registers};
 pub use regions::Regions;
 pub use settings::ComparisonSettings;
-pub use situation::{NamedSituation, Situation};
+pub use situation::{NamedSituation, Operation, Situation};
 pub(crate) use traffic::Popularity;
 pub use traffic::Traffic;

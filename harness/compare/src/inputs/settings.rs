@@ -89,6 +89,17 @@ impl ComparisonSettings {
         situations
     }
 
+    /// Returns whether the user has named `situation`.
+    pub(crate) fn names(&self, situation: &Situation) -> bool {
+        self.situations.iter().any(|named| named.situation == *situation)
+    }
+
+    /// Returns whether the first screen gets a row for `situation`, because the user has named it and no usual row describes it.
+    pub(crate) fn adds_row_for(&self, situation: &Situation) -> bool {
+        let is_on_page_only = situation.is_operation() && *situation != Situation::REPLACEMENT;
+        !situation.is_standard() || is_on_page_only && self.names(situation)
+    }
+
     /// Returns the time between two steady reads, and between two steady updates, of one region's clients.
     pub(crate) fn request_interval(&self) -> Duration {
         let interval = Duration::from_millis(to_millis(self.fault_length() / 50));

@@ -1,5 +1,8 @@
 //! The situations in which every design is measured: healthy, and under each failure.
 
+use netsplit_nemesis::Nemesis;
+use netsplit_nemesis::operations::{REPLACE, RESIZE, RESTORE, ROLLING_DEPLOY};
+
 /// A state of the deployment. Each situation has the same figures.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Situation {
@@ -15,23 +18,59 @@ pub enum Situation {
     RegionLoss,
     /// Hosts lose power and restart.
     PowerLoss,
+    /// The operator performs an operation.
+    Operation(Operation),
     /// The nemesis with this name injects random faults.
     Nemesis(String),
     /// The schedule file with this path lists the faults.
     Schedule(String),
 }
 
+/// Planned work on a healthy cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Operation {
+    /// Every host in turn is replaced with an empty one.
+    Replace,
+    /// Every node in turn is stopped gracefully, and restarts.
+    Deploy,
+    /// One node leaves, and joins again.
+    Resize,
+    /// Every host in turn restarts from a backup.
+    Restore,
+}
+
+impl Operation {
+    pub(crate) const ALL: [Operation; 4] =
+        [Operation::Replace, Operation::Deploy, Operation::Resize, Operation::Restore];
+
+    /// Returns the nemesis that performs the operation at random times.
+    pub(crate) fn nemesis(self) -> &'static Nemesis {
+        match self {
+            Operation::Replace => &REPLACE,
+            Operation::Deploy => &ROLLING_DEPLOY,
+            Operation::Resize => &RESIZE,
+            Operation::Restore => &RESTORE,
+        }
+    }
+}
+
 /// The name of [`Situation::Partition`] in a study with several regions.
 pub(crate) const REGION_ISOLATION: &str = "region-isolation";
 
 impl Situation {
-    pub(crate) const BUILT_IN: [Situation; 6] = [
+    pub(crate) const REPLACEMENT: Situation = Situation::Operation(Operation::Replace);
+
+    pub(crate) const BUILT_IN: [Situation; 10] = [
         Situation::Healthy,
         Situation::NodeLoss,
         Situation::TwoNodeLoss,
         Situation::Partition,
         Situation::RegionLoss,
         Situation::PowerLoss,
+        Situation::REPLACEMENT,
+        Situation::Operation(Operation::Deploy),
+        Situation::Operation(Operation::Resize),
+        Situation::Operation(Operation::Restore),
     ];
 
     /// Returns the situation with this name. A built-in situation takes precedence over a nemesis.
@@ -54,12 +93,22 @@ impl Situation {
             Situation::Partition => "partition",
             Situation::RegionLoss => "region-loss",
             Situation::PowerLoss => "power-loss",
+            Situation::Operation(operation) => operation.nemesis().name,
             Situation::Nemesis(name) | Situation::Schedule(name) => name,
         }
     }
 
     pub(crate) fn is_loss_of_hosts(&self) -> bool {
         matches!(self, Situation::NodeLoss | Situation::TwoNodeLoss | Situation::RegionLoss)
+    }
+
+    pub(crate) fn is_operation(&self) -> bool {
+        matches!(self, Situation::Operation(_))
+    }
+
+    /// Returns whether faults come and go, so that the clients cannot plan around them.
+    pub(crate) fn has_passing_faults(&self) -> bool {
+        matches!(self, Situation::PowerLoss | Situation::Operation(_) | Situation::Nemesis(_) | Situation::Schedule(_))
     }
 
     /// Returns whether a comparison measures the situation even if the user does not name it.

@@ -8,9 +8,11 @@
 //! | `anomaly`, `claim` | Take the anomalies and the guarantee from the run's assessment. |
 //! | `freshness`, `stale_age`, `loss` | Measure stale reads and lost writes as shares and as times. |
 //! | `staleness`, `convergence`, `cost` | Evaluate the probes, and count the messages. |
+//! | `catch_up` | Measures how long the hosts of an operation need to become ready. |
 //! | `timeline` | Keeps the requests for the charts. |
 
 pub mod anomaly;
+mod catch_up;
 pub mod claim;
 mod client_view;
 mod completed_run;

@@ -17,7 +17,7 @@ use super::staleness::{self, AgedRead};
 use super::streams::{self, Pause, StreamId, Streams};
 use super::timeline::Timeline;
 use super::totals::Totals;
-use super::{CompletedRun, convergence, stale_age};
+use super::{CompletedRun, catch_up, convergence, stale_age};
 use crate::inputs::has_registers;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
@@ -50,6 +50,8 @@ pub(crate) struct Figures {
     /// The age of the oldest stale read, in milliseconds.
     pub(crate) stale_age: Option<Estimate>,
     pub(crate) loss: Option<Loss>,
+    /// The time that the slowest host of an operation needed to become ready, in milliseconds.
+    pub(crate) catch_up: Option<Estimate>,
     pub(crate) cost: Cost,
     pub(crate) aged_reads: Vec<AgedRead>,
     pub(crate) missed_own_writes: Ratio,
@@ -99,7 +101,10 @@ impl Observation {
         if results.was_checked() || !run.scenario.has_verdict() {
             observation.figures = measure(completed_run, facts, &freshness);
         }
-        if !run.scenario.has_verdict() {
+        // The row of an operation shows what a design loses that claims nothing about it.
+        if !run.scenario.has_verdict()
+            || run.scenario.is_operation() && case.system.claim_under(&case.families()).is_none()
+        {
             return observation;
         }
 
@@ -147,7 +152,7 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
 
     match &run.scenario {
         Scenario::Situation(..) => {
-            figures.totals = Totals::new(case, operations);
+            figures.totals = Totals::new(case, recording, operations);
             figures.shares = workload_shares(completed_run, facts);
             // A share of aliases does not depend on the rate, so the probes count too.
             figures.shares.duplicate_aliases = freshness.duplicate_aliases;
@@ -155,6 +160,7 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
             figures.stale_age =
                 has_registers(case.workload).then(|| stale_age::measure(completed_run, operations, freshness));
             figures.loss = loss::measure(completed_run, operations, freshness);
+            figures.catch_up = catch_up::measure(completed_run.trial).filter(|_| run.scenario.is_operation());
             figures.cost = cost::measure(case, &recording.record, placement);
         }
         Scenario::Probe(Probe::Staleness) => {

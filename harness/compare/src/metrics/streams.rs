@@ -5,13 +5,13 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
-use netsplit_core::pause::Outages;
+use netsplit_core::pause::{self, Outages};
 use netsplit_programs::config_types::ProgramConfig;
 use netsplit_workloads::retarget::RETARGET;
 
+use super::CompletedRun;
 use super::loss::missed_existing_link;
 use super::stream::{Attempt, Downtime, RESOLUTION, Stream, Window};
-use super::{CompletedRun, served_at};
 use crate::inputs::{Situation, has_registers};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -128,7 +128,7 @@ pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<
 
     let mut connections = BTreeSet::new();
     let mut attempts: BTreeMap<StreamId, Vec<Attempt>> = BTreeMap::new();
-    for request in operations {
+    for (request, served_at) in &pause::requests(&trial.recording, operations) {
         let sent_at = request.invocation().time;
         let node = request.node();
         let opens_connection = connections.insert((request.process(), node));
@@ -141,7 +141,7 @@ pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<
         let kind = RequestKind::of(&trial.case, request);
         let id = StreamId { region, is_cut_off: is_cut_off(completed_run, region, node), kind };
         let is_useless = request.f() == "read" && missed_existing_link(request, &trial.case.setup);
-        let served_at = served_at(request).filter(|time| *time < healed_at && !is_useless);
+        let served_at = served_at.filter(|time| *time < healed_at && !is_useless);
         attempts.entry(id).or_default().push(Attempt { sent_at, served_at, opens_connection });
     }
 

@@ -1,11 +1,12 @@
 //! Measures all requests of a run together, for `matrix.csv` and for the columns of `compare.csv` about random faults.
 
+use netsplit_core::pause;
+use netsplit_core::recording::Recording;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
 
-use super::served_at;
 use super::streams::{RequestKind, after_warm_up};
 use crate::plan::case::Case;
 use crate::statistics::Ratio;
@@ -22,18 +23,18 @@ pub struct Totals {
 
 impl Totals {
     /// Measures the `operations` of a run of `case`.
-    pub fn new(case: &Case, operations: &[Operation<'_>]) -> Totals {
+    pub fn new(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Totals {
         let period = after_warm_up(case);
         let mut connections = BTreeSet::new();
         let mut totals = Totals::default();
 
-        for request in operations {
+        for (request, served_at) in &pause::requests(recording, operations) {
             let opens_connection = connections.insert((request.process(), request.invocation().node));
             if !period.contains(&request.invocation().time) {
                 continue;
             }
 
-            let latency = served_at(request).map(|time| time.saturating_sub(request.invocation().time));
+            let latency = served_at.map(|time| time.saturating_sub(request.invocation().time));
             totals.served.record(latency.is_some());
             // Under faults, most requests can be the first of their client, which is idle for a timeout after each.
             let is_typical = !opens_connection || !case.schedule.is_empty();

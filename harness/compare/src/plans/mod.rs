@@ -12,10 +12,12 @@
 //! | `planner` | Routes requests to nodes, and distributes them over clients. |
 //! | `load` | Sends the workload and the steady probes. |
 //! | `situations` | Places the faults of each situation. |
+//! | `operations` | Plans the replacements, deploys, resizes and restores. |
 //! | `probes` | Plans the runs that have only probes. |
 
 mod conditions;
 mod load;
+mod operations;
 mod planner;
 pub(crate) mod probes;
 pub mod requests;
@@ -111,6 +113,9 @@ impl Run {
             requests::apply_default_workload(case, case.length_ms - case.start_ms);
             return Ok(Clients::default());
         }
+
+        // The other runs measure what certain nodes serve, and already route their requests around a failure.
+        case.plan.retries_requests &= self.scenario.situation().is_some_and(Situation::has_passing_faults);
 
         let planner = Planner::new(case, placement, settings);
         match &self.scenario {

@@ -47,6 +47,7 @@ impl Scenario {
             Scenario::Situation(Situation::TwoNodeLoss, _) => "two-node-loss",
             Scenario::Situation(Situation::RegionLoss, _) => "region-loss",
             Scenario::Situation(Situation::PowerLoss | Situation::Nemesis(_), _) => "random-faults",
+            Scenario::Situation(Situation::Operation(operation), _) => operation.nemesis().name,
             Scenario::Situation(Situation::Schedule(_), _) => "schedule",
             Scenario::Probe(Probe::Redirects) => "redirects",
             Scenario::Probe(Probe::Staleness) => "staleness",
@@ -86,6 +87,10 @@ impl Scenario {
     /// Returns whether the run ends with the final reads that the checkers need.
     pub(crate) fn has_verdict(&self) -> bool {
         !self.is_loss() && *self != Scenario::Probe(Probe::Redirects)
+    }
+
+    pub(crate) fn is_operation(&self) -> bool {
+        self.situation().is_some_and(Situation::is_operation)
     }
 
     /// Returns whether hosts are down until the end.

@@ -13,6 +13,7 @@ use rand::RngExt;
 
 use super::conditions::adapt_targets;
 use super::load::{Load, UpdateKeys, cache_fill_ms, warm_up_ms};
+use super::operations;
 use super::planner::{Avoided, Client, Clients, Planner};
 use super::requests::CLAIMS_PER_ALIAS;
 use super::run::Run;
@@ -58,6 +59,7 @@ pub(super) fn plan(
         Situation::Healthy => plan_healthy(planner),
         Situation::NodeLoss | Situation::TwoNodeLoss | Situation::RegionLoss => plan_loss(planner, hosts, length_ms),
         Situation::Partition => plan_partition(planner, hosts, length_ms),
+        Situation::Operation(operation) => operations::plan(planner, *operation, run),
         Situation::PowerLoss | Situation::Nemesis(_) => {
             aim_last_fault(planner.case, hosts);
             plan_given_faults(planner)

@@ -60,7 +60,8 @@ pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings)
         (render_group("One long partition, worst minority of the nodes", profiles, &Situation::Partition))
         (render_group("One host fails, worst host", profiles, &Situation::NodeLoss))
         (render_group("One region fails, worst region", profiles, &Situation::RegionLoss))
-        @for situation in settings.all_situations().iter().filter(|situation| !situation.is_standard()) {
+        (render_group("Every host is replaced in turn", profiles, &Situation::REPLACEMENT))
+        @for situation in settings.all_situations().iter().filter(|situation| settings.adds_row_for(situation)) {
             (render_group(situation.name(), profiles, situation))
         }
         details {

@@ -10,12 +10,12 @@ use crate::table::Scorecard;
 use crate::table::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
 use crate::table::scorecard::{Guarantee, PING_COUNTER, SHORTENER};
 use crate::wording::cell::{TableCell, Tone};
-use crate::wording::{costs, models, terms};
+use crate::wording::{costs, models, operations, terms};
 
 /// The name of a row, its definition, the only situation that it describes, and its cell for a design.
 type Row = (&'static str, &'static str, Option<Situation>, fn(&Scorecard) -> TableCell);
 
-const ROWS: [Row; 7] = [
+const ROWS: [Row; 8] = [
     (
         "Guarantee",
         "The consistency model that the design claims, unless a checker refuted it. Linearizable means that every read sees \
@@ -57,6 +57,13 @@ const ROWS: [Row; 7] = [
         Some(Situation::RegionLoss),
         terms::region_failure,
     ),
+    (
+        "Hosts replaced",
+        "What is lost if every host is replaced with an empty one, each as soon as the previous one is ready, and the longest \
+         time that a new host needed to get its copies back.",
+        Some(Situation::REPLACEMENT),
+        operations::replacement,
+    ),
 ];
 
 const LATENCY_ROWS: [(&str, &str, Figure); 3] = [
@@ -90,7 +97,8 @@ fn find_example(card: &Scorecard, row: &str, anomalies: &[ListedAnomaly]) -> Str
         "Lost writes" => anomaly.name == LOST_WRITE,
         "Stale reads" => anomaly.name == STALE_READ,
         "Alias given twice" => anomaly.name == DUPLICATE_ALIAS,
-        _ => anomaly.refutes_claim(),
+        "Guarantee" => anomaly.refutes_claim(),
+        _ => false,
     };
     let example = anomalies.iter().filter(|listed| listed.system == card.label).find(shows_row);
     example.map_or("#requests", |listed| &listed.report).to_owned()
@@ -113,10 +121,10 @@ pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) ->
         cards.iter().map(|card| models::describe(card)),
     );
 
-    // A link shortener is expected to have every row that needs no regions.
+    // A link shortener is expected to have every row that each comparison measures.
     let has_shortener = cards.iter().any(|card| card.service == SHORTENER);
     for (name, definition, situation, to_cell) in ROWS {
-        let is_expected = has_shortener && situation != Some(Situation::RegionLoss);
+        let is_expected = has_shortener && !matches!(situation, Some(Situation::RegionLoss | Situation::Operation(_)));
         let to_linked_cell = |card: &Scorecard| {
             let cell = to_cell(card);
             let has_example = cell.tone == Tone::Anomaly && !anomalies.is_empty();

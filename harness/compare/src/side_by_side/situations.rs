@@ -6,7 +6,7 @@ use crate::inputs::Situation;
 use crate::report::format_count;
 use crate::table::Scorecard;
 use crate::table::figures::{
-    DOWNTIME, READ_P50, READ_P99, READS_SERVED, RPO, STALE_AGE, WRITE_P50, WRITE_P99, WRITES_SERVED,
+    CATCH_UP, DOWNTIME, READ_P50, READ_P99, READS_SERVED, RPO, STALE_AGE, WRITE_P50, WRITE_P99, WRITES_SERVED,
 };
 use crate::table::situations::SituationRow;
 use crate::wording::cell::TableCell;
@@ -37,7 +37,7 @@ fn to_table(cards: &[Scorecard], to_cell: fn(&Scorecard, &SituationRow) -> Table
 /// Adds a short row for each situation that is measured only because the user named it.
 pub(super) fn add_named_rows(summary: &mut Summary, cards: &[&Scorecard]) {
     add_rows(summary, cards, |card, row| {
-        if row.situation.is_standard() {
+        if !row.has_own_row {
             return TableCell::not_measured();
         }
 
@@ -68,7 +68,7 @@ fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
     if let Some(pause) = pause.filter(|_| !row.situation.is_loss_of_hosts()) {
         cell.text = format!("{}, {} pause", cell.text, terms::format_pause(pause));
     }
-    if row.lost_writes > 0 && row.situation != Situation::PowerLoss {
+    if row.lost_writes > 0 && row.situation != Situation::PowerLoss && !row.situation.is_operation() {
         cell = TableCell::about_data(format!("{}, loses writes", cell.text), true);
     }
     cell
@@ -88,6 +88,9 @@ fn details(row: &SituationRow) -> Vec<String> {
         }
         lines.push(format!("{name} {}", parts.join(", ")));
     }
+
+    let catch_up = row.value(&CATCH_UP).filter(|ms| ms.is_finite());
+    lines.extend(catch_up.map(|ms| format!("ready after {}", format_value(&CATCH_UP, ms))));
 
     let age = row.estimate(&STALE_AGE, None).filter(|age| age.value > 0.0);
     lines.extend(age.map(|age| format!("data {}", terms::format_age(age))));

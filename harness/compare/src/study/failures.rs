@@ -12,6 +12,7 @@ use crate::table::figures::{
 use crate::table::service::Side;
 use crate::table::sightings::Cause;
 use crate::wording::figure_text::{format_estimate, format_value};
+use crate::wording::operations::{OperationLoss, is_stuck};
 use crate::wording::terms;
 
 /// Evaluates a limit that names its situation. Races and clocks can lose a write in any situation.
@@ -97,8 +98,9 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Si
     }
 
     if *limit.figure == RPO {
-        let all_situations: Vec<Situation> = card.situations.iter().map(|row| row.situation.clone()).collect();
-        finding = with_exceeded_limit(finding, card, limit, &all_situations);
+        let situations = card.situations.iter().map(|row| row.situation.clone());
+        let failures: Vec<Situation> = situations.filter(|situation| !situation.is_operation()).collect();
+        finding = with_exceeded_limit(finding, card, limit, &failures);
     }
     Some(finding)
 }
@@ -145,6 +147,14 @@ pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Opti
         }
         Situation::PowerLoss => {
             evaluate_during(card, situation, Limit { figure: &LOST_WRITES, region: None, value: 0.0 })
+        }
+        Situation::Operation(_) => {
+            let row = card.during(situation)?;
+            let is_harmed = row.served()? < AVAILABLE_SHARE || is_stuck(row) || OperationLoss::of(card, row).is_some();
+            Some(RequirementResult {
+                open_sources: vec![row.source(&READS_SERVED)],
+                ..RequirementResult::met_unless(is_harmed, terms::outcome(card, row).text)
+            })
         }
         Situation::Healthy | Situation::Nemesis(_) | Situation::Schedule(_) => {
             let row = card.during(situation)?;

@@ -134,8 +134,9 @@ pub(crate) const CROSS_REGION_BYTES: Figure =
 pub(crate) const READS_SERVED: Figure = availability("reads_served", Scope::Clients, Source::Faults);
 pub(crate) const WRITES_SERVED: Figure = availability("writes_served", Scope::Clients, Source::Faults);
 pub(crate) const STALE_AGE: Figure = figure("stale_age", Unit::Time, Scope::System, Source::Faults);
+pub(crate) const CATCH_UP: Figure = figure("catch_up", Unit::Time, Scope::System, Source::Faults);
 
-/// The figures that every situation has.
+/// The figures of a situation. Only an operation has [`CATCH_UP`].
 pub(crate) const SITUATION_FIGURES: &[Figure] = &[
     READS_SERVED,
     WRITES_SERVED,
@@ -148,6 +149,7 @@ pub(crate) const SITUATION_FIGURES: &[Figure] = &[
     STALE_AGE,
     LOST_WRITES,
     RPO,
+    CATCH_UP,
 ];
 
 /// The figures that a requirement can name without a situation.

@@ -6,7 +6,7 @@ use netsplit_nemesis::{Fault, NONE};
 use netsplit_runtime::system::{Level, LossReason, Offer};
 
 use super::profile::Profile;
-use crate::inputs::{ComparedSystem, Situation};
+use crate::inputs::{ComparedSystem, Operation, Situation};
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::observation::Observation;
 use crate::plans::{Probe, Scenario};
@@ -46,6 +46,7 @@ impl Cause {
         match situation {
             Situation::Healthy => Cause::NoFault,
             Situation::NodeLoss | Situation::TwoNodeLoss => Cause::HostLoss,
+            Situation::Operation(Operation::Replace | Operation::Restore) => Cause::HostLoss,
             Situation::RegionLoss => Cause::RegionLoss,
             _ => Cause::of_fault(situation.name()),
         }
@@ -78,7 +79,8 @@ impl Sightings {
     /// Collects the examples of the anomaly with this name.
     pub(crate) fn new(profile: &Profile, name: &str) -> Sightings {
         let mut causes = BTreeSet::new();
-        for observation in &profile.observations {
+        let is_counted = |run: &&Observation| run.verdict.is_some() || !run.run.scenario.is_operation();
+        for observation in profile.observations.iter().filter(is_counted) {
             let mut examples = observation.anomalies.iter().filter(|anomaly| anomaly.name == name).peekable();
             if examples.peek().is_none() && observation.figures.shows(name) {
                 causes.insert(Cause::of_run(observation));

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::figures::{
-    DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, READ_P50, READ_P99, READS_SERVED, RPO, SITUATION_FIGURES, STALE_AGE,
-    STALE_READS, Scope, Source, WRITE_P50, WRITE_P99, WRITES_SERVED,
+    CATCH_UP, DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, READ_P50, READ_P99, READS_SERVED, RPO, SITUATION_FIGURES,
+    STALE_AGE, STALE_READS, Scope, Source, WRITE_P50, WRITE_P99, WRITES_SERVED,
 };
 use super::profile::{Profile, by_seed, with_example};
 use super::sightings::{Cause, Sightings};
@@ -28,6 +28,8 @@ pub(crate) struct SituationRow {
     pub(crate) situation: Situation,
     /// The position in `ComparisonSettings::all_situations`.
     pub(crate) index: usize,
+    /// See `ComparisonSettings::adds_row_for`.
+    pub(crate) has_own_row: bool,
     /// Each measured figure, by its key and its region.
     pub(crate) estimates: BTreeMap<(&'static str, Option<usize>), Estimate>,
     /// The most writes that one run lost, apart from claims of an alias. An example of the search counts as one.
@@ -175,7 +177,15 @@ impl<'a> Runs<'a> {
         }
 
         let lost_claims = self.iter().filter_map(|run| Some(run.figures.loss?.claims)).max().unwrap_or_default();
-        SituationRow { index, estimates, lost_writes: self.most_lost_writes(), lost_claims, situation: self.situation }
+        let has_own_row = self.profile.settings.adds_row_for(&self.situation);
+        SituationRow {
+            index,
+            has_own_row,
+            estimates,
+            lost_writes: self.most_lost_writes(),
+            lost_claims,
+            situation: self.situation,
+        }
     }
 
     /// Computes one of the [`SITUATION_FIGURES`] for the clients of one region, or for all clients.
@@ -192,6 +202,7 @@ impl<'a> Runs<'a> {
             STALE_AGE => self.unless_only_searched(worst_case(self.iter(), |run| run.figures.stale_age)),
             LOST_WRITES => self.lost_share(),
             RPO => self.recovery_point(region),
+            CATCH_UP => self.iter().filter_map(|run| run.figures.catch_up).reduce(Estimate::max),
             _ => None,
         }
     }

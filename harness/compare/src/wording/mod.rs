@@ -5,4 +5,5 @@ pub(crate) mod costs;
 pub(crate) mod description;
 pub mod figure_text;
 pub(crate) mod models;
+pub(crate) mod operations;
 pub(crate) mod terms;

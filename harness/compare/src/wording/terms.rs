@@ -1,5 +1,6 @@
 //! Puts each fact of a scorecard into the few words of a cell.
 
+use crate::wording::operations;
 use netsplit_runtime::system::Offer;
 
 use crate::inputs::Situation;
@@ -124,6 +125,9 @@ pub(crate) fn lost_writes(card: &Scorecard) -> TableCell {
         None if has_single_copy(card) => {
             weakness(format!("{none} unless {} is lost", card.host_stop.places.join(" or ")))
         }
+        None if card.during(&Situation::REPLACEMENT).is_some_and(|row| row.lost_writes > 0) => {
+            weakness(format!("{none} unless hosts are replaced"))
+        }
         None => TableCell::plain(none),
     }
 }
@@ -138,13 +142,15 @@ pub(crate) fn format_age(age: Estimate) -> String {
 }
 
 /// Formats milliseconds as seconds, rounded up to a tenth.
-fn format_tenths(ms: f64) -> String {
+pub(super) fn format_tenths(ms: f64) -> String {
     format!("{:.1} s", (ms / 100.0).ceil() / 10.0)
 }
 
 /// Returns the age of the oldest stale read in any situation, with that situation.
 fn oldest_read(card: &Scorecard) -> Option<(&Situation, Estimate)> {
-    let ages = card.situations.iter().filter_map(|row| Some((&row.situation, row.estimate(&STALE_AGE, None)?)));
+    // After a lost disk, a read is stale because the write is lost.
+    let rows = card.situations.iter().filter(|row| !row.situation.is_operation());
+    let ages = rows.filter_map(|row| Some((&row.situation, row.estimate(&STALE_AGE, None)?)));
     let by_age = |a: &Estimate, b: &Estimate| a.value.total_cmp(&b.value).then(a.at_least.total_cmp(&b.at_least));
     ages.rev().filter(|(_, age)| age.value > 0.0).max_by(|(_, a), (_, b)| by_age(a, b))
 }
@@ -272,7 +278,7 @@ pub(crate) fn gap(card: &Scorecard, situation: Option<&Situation>) -> TableCell 
         _ if card.service == APPLICATION => "needs [links]",
         Some(Situation::Partition) if card.regions.is_empty() && card.nodes < 3 => "no minority",
         Some(Situation::Partition) if !card.regions.is_empty() => "uses [discover]",
-        Some(Situation::PowerLoss) if card.service == SHORTENER => "not claimed",
+        Some(Situation::PowerLoss | Situation::Operation(_)) if card.service == SHORTENER => "not claimed",
         _ if card.service == SHORTENER => "too few requests",
         _ => "other workload",
     };
@@ -293,6 +299,7 @@ pub(crate) fn heading(card: &Scorecard, situation: &Situation) -> String {
         Situation::Partition => "One region is cut off",
         Situation::RegionLoss => "One region fails",
         Situation::PowerLoss => "The power fails",
+        Situation::Operation(operation) => operations::heading(*operation),
         Situation::Nemesis(name) | Situation::Schedule(name) => name,
     }
     .to_owned()
@@ -315,6 +322,7 @@ pub(crate) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
         (Situation::TwoNodeLoss, _) => pause(row.estimate(&DOWNTIME, None), &card.pair_stop),
         (Situation::PowerLoss, _) if row.lost_writes > 0 => anomaly("loses writes"),
         (Situation::PowerLoss, _) if row.value(&LOST_WRITES).is_some() => TableCell::plain("keeps writes"),
+        (Situation::Operation(_), _) => operations::outcome(card, row),
         (_, Some(share)) => {
             TableCell::new(format!("{} served", format_value(&READS_SERVED, share)), share < AVAILABLE_SHARE)
         }

@@ -129,6 +129,7 @@ pub(super) fn plan(Attempt { fault, load, only_node, .. }: Attempt<'_>, pace: &P
         setup: Vec::new(),
         finale: (base.workload.finale)(&scripts),
         length_ms: phases.end_ms,
+        retries_requests: false,
         scripts,
         ..base.plan.clone()
     };

@@ -104,6 +104,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         quiet_ms: to_millis(timing.settle_time),
         recovery_ms: to_millis(timing.recovery_time),
         deadline_ms: to_millis(timing.request_timeout),
+        retries_requests: workload.can_use_any_node() && !registry.node_kind().settings().may_redirect_requests,
         setup: phases.setup,
         scripts,
         finale: phases.final_ops,

@@ -99,6 +99,9 @@ pub struct Plan {
     pub recovery_ms: u64,
     /// The client's request timeout.
     pub deadline_ms: u64,
+    /// Whether a scripted request that certainly had no effect goes to another node, as it would behind a load balancer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub retries_requests: bool,
     /// The nemeses selected for the swarm, with their rates.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub swarm: Vec<SwarmMember>,

@@ -85,6 +85,8 @@ impl fmt::Display for StuckNode {
 pub struct Recording {
     /// The client operations and the nemesis events.
     pub history: History,
+    /// For each invocation that repeats a request at another node, the index of the request's first invocation.
+    pub retries: BTreeMap<u64, u64>,
     /// The log of network messages.
     pub record: MessageLog,
     /// The contents of the logged messages.

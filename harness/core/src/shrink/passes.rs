@@ -1,5 +1,6 @@
 //! The shrinking passes. The passes remove the most expensive parts of a plan first.
 
+use crate::recording::Recording;
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::{Actor, Evidence, Kind};
@@ -64,7 +65,22 @@ pub(crate) fn run_until_minimal(search: &mut Search<'_>) -> Result<(), Simulatio
 
 fn pin_start_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let pinned_plan = Some(pin_to_recorded_times(search)).filter(|plan| plan != search.plan());
-    search.try_candidates(pinned_plan.into_iter()).map(drop)
+    let direct_plan = search.plan().retries_requests.then(|| pin_to_last_attempts(search));
+    search.try_candidates(direct_plan.into_iter().chain(pinned_plan)).map(drop)
+}
+
+/// Returns a plan without retries, in which each request is sent only as its last attempt was. The earlier attempts had no
+/// effect.
+fn pin_to_last_attempts(search: &Search<'_>) -> Plan {
+    let mut plan = Plan { retries_requests: false, ..pin_to_recorded_times(search) };
+    let positions_by_event = invoked_op_positions(&search.trial);
+    for event in search.trial.recording.history.events() {
+        if let Some(((client, index), node)) = positions_by_event.get(&event.index).zip(event.node) {
+            let planned = &mut plan.scripts[*client][*index];
+            (planned.at_ms, planned.node) = (to_millis(event.time), node.to_owned());
+        }
+    }
+    plan
 }
 
 /// Returns a plan in which every fault and operation starts at its recorded time.
@@ -77,7 +93,8 @@ pub fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
     for step in &mut pinned_plan.schedule {
         *step = search.trial.recording.resolve_step(step);
     }
-    for event in search.trial.recording.history.events() {
+    let Recording { history, retries, .. } = &search.trial.recording;
+    for event in history.events().filter(|event| !retries.contains_key(&event.index)) {
         if let Some((client, index)) = positions_by_event.get(&event.index) {
             pinned_plan.scripts[*client][*index].at_ms = to_millis(event.time);
         }
@@ -273,18 +290,21 @@ pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
         return actions::invoked_op_positions(trial);
     }
     let scripts = &trial.case.scripts;
-    let may_redirect = trial.case.settings().may_redirect_requests;
     let mut next_op_index = vec![0; scripts.len()];
-    let mut positions_by_event = BTreeMap::new();
+    let mut positions_by_event: BTreeMap<u64, OpPosition> = BTreeMap::new();
     // A final read can look like the next operation of a script that its client never finished.
     for event in trial.recording.history.events().take_while(|event| event.time < trial.case.main_phase().end) {
         let (Actor::Process(process), Kind::Invoke) = (&event.process, event.kind) else { continue };
+        if let Some(first) = trial.recording.retries.get(&event.index) {
+            positions_by_event.extend(positions_by_event.get(first).map(|position| (event.index, *position)));
+            continue;
+        }
+
         let client = usize::try_from(*process).unwrap_or(usize::MAX) % scripts.len();
         let Some(planned_op) = scripts[client].get(next_op_index[client]) else { continue };
         // An invocation that does not match the script's next operation is an extra read that is not part of the
         // script.
         let is_next_scripted_op = event.time.as_millis() >= u128::from(planned_op.at_ms)
-            && (event.node == Some(planned_op.node.as_str()) || may_redirect)
             && event.f == planned_op.op.f
             && *event.key == planned_op.op.key_value()
             && *event.value == planned_op.op.value();

@@ -1,7 +1,6 @@
 //! Runs the clients as tasks on a single host. Each client performs its share of the setup, then its script, and then
 //! its share of the final reads, which read every object from every node. One client then performs any quiet phase.
 
-use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +10,6 @@ use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::system::Offer;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome, quiet};
 use rand::seq::IndexedRandom;
 use tokio::task::spawn_local;
@@ -19,6 +17,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use turmoil::Sim;
 
 use super::RunState;
+use super::load_balancer::LoadBalancer;
 use super::operator::Operator;
 use super::progress::ProgressTracker;
 use super::readiness::wait_until_ready;
@@ -74,6 +73,7 @@ pub struct ClientTask {
     client_count: usize,
     workload: &'static Workload,
     operator: Operator,
+    load_balancer: LoadBalancer,
     start_time: Instant,
 }
 
@@ -89,6 +89,7 @@ impl ClientTask {
             client_count: state.case.scripts.len(),
             workload: state.case.workload,
             operator: state.hosts.operator.clone(),
+            load_balancer: LoadBalancer::new(state),
             start_time,
         }
     }
@@ -136,7 +137,7 @@ impl ClientTask {
                 if !self.client.prepare_setup(op).await {
                     break;
                 }
-                if self.invoke(&self.choose_node(plan, node).into(), op).await.is_ok() {
+                if self.invoke(&self.load_balancer.route(node), op).await.is_ok() {
                     break;
                 }
                 sleep(RETRY_DELAY).await;
@@ -146,10 +147,6 @@ impl ClientTask {
 
     /// Executes the script until the main phase ends, and then waits for the operator.
     pub async fn run_main_phase(&mut self, plan: &Plan, script: &[PlannedOp]) {
-        // The events of a node share one copy of its name.
-        let nodes: BTreeMap<&str, Arc<str>> =
-            plan.nodes.iter().map(|node| (node.as_str(), node.as_str().into())).collect();
-
         for PlannedOp { at_ms, node, op } in script {
             sleep_until(self.instant_at(*at_ms)).await;
             if Instant::now() >= self.instant_at(plan.length_ms) {
@@ -157,8 +154,7 @@ impl ClientTask {
             }
 
             if self.client.prepare(op).await {
-                // A failed operation is recorded in the history and is never retried.
-                let _recorded = self.invoke(&nodes[self.choose_node(plan, node)], op).await;
+                self.send(plan, node, op).await;
             }
         }
 
@@ -168,17 +164,35 @@ impl ClientTask {
         }
     }
 
-    /// Returns the `planned` node, or the next node if the operator has taken it out of service. Any node can serve a link,
-    /// but the requests of other workloads may be about the node that gets them.
-    fn choose_node<'p>(&self, plan: &'p Plan, planned: &'p str) -> &'p str {
-        if !self.workload.needs.contains(&Offer::Links) || self.operator.is_in_service(planned) {
-            return planned;
+    /// Sends a scripted request to the `planned` node. If the plan retries requests, an attempt that certainly had no effect
+    /// is followed by one at the next node, until the request's timeout has passed.
+    async fn send(&mut self, plan: &Plan, planned: &str, op: &Op) {
+        let mut node = self.load_balancer.route(planned);
+        if !plan.retries_requests {
+            self.attempt(&node, op).await;
+            return;
         }
 
-        let nodes = plan.deployment.client_facing_nodes(&plan.nodes);
-        let later_nodes = plan.nodes.iter().cycle().skip_while(|node| *node != planned).take(plan.nodes.len());
-        let mut candidates = later_nodes.filter(|node| nodes.contains(node));
-        candidates.find(|node| self.operator.is_in_service(node)).map_or(planned, String::as_str)
+        let deadline = (Instant::now() + plan.request_timeout()).min(self.instant_at(plan.length_ms));
+        let mut tried = Vec::new();
+        let mut first_invocation = None;
+        loop {
+            if self.load_balancer.must_reconnect(&node) {
+                self.client.disconnect(&node);
+            }
+            let Attempt { invocation, kind, error } = self.attempt(&node, op).await;
+            match first_invocation {
+                Some(first) => self.history_writer.record_retry(invocation, first),
+                None => first_invocation = Some(invocation),
+            }
+
+            let Some(error) = error else { return };
+            self.load_balancer.note_failure(&node, &error);
+            tried.push(node);
+            let may_retry = kind == Kind::Fail && Instant::now() < deadline;
+            let Some(next) = self.load_balancer.next_after(&tried).filter(|_| may_retry) else { return };
+            node = next;
+        }
     }
 
     /// Returns this client's share of the final reads, each with its node.
@@ -239,6 +253,10 @@ impl ClientTask {
     /// Performs one operation, and records its invocation and completion. Returns the error text if the system did not
     /// handle the operation. A refusal, such as "sold out", counts as handled.
     pub async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
+        self.attempt(node, op).await.error.map_or(Ok(()), Err)
+    }
+
+    async fn attempt(&mut self, node: &Arc<str>, op: &Op) -> Attempt {
         let process_id = self.process_id;
         let key = op.key_value();
         let argument = self.client.invocation_value(op);
@@ -271,15 +289,20 @@ impl ClientTask {
         };
 
         let error = result.err().map(|error| error.describe());
-        let status = match &error {
-            Some(error) if !is_refusal(&value) => Err(error.clone()),
-            _ => Ok(()),
-        };
         let completion = Event { node: Some(node), kind, value: &value, error: error.as_deref(), ..invocation };
         parents.in_scope(|| log_event(process_id, node, completion));
         self.history_writer.record_client_event(completion);
-        status
+        Attempt { invocation: invocation_index as u64, kind, error: error.filter(|_| !is_refusal(&value)) }
     }
+}
+
+/// The outcome of one request to one node.
+struct Attempt {
+    /// The index of the invocation in the history.
+    invocation: u64,
+    kind: Kind,
+    /// The error, unless the system handled the request.
+    error: Option<String>,
 }
 
 /// Writes an invocation or a completion to the debug log.

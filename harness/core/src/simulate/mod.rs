@@ -26,6 +26,7 @@ mod fault_queue;
 pub mod hosts;
 #[cfg(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu"))]
 mod interpose;
+mod load_balancer;
 pub mod main_loop;
 mod operator;
 pub mod panics;

@@ -19,6 +19,7 @@ struct Progress {
     last_response_ms: BTreeMap<Arc<str>, u64>,
     final_read_errors: BTreeMap<Arc<str>, String>,
     last_writer: Option<Arc<str>>,
+    broken_connections: BTreeMap<Arc<str>, u64>,
     finished_clients: usize,
 }
 
@@ -29,6 +30,15 @@ impl ProgressTracker {
         if is_write {
             progress.last_writer = Some(node.clone());
         }
+    }
+
+    pub(super) fn record_broken_connection(&self, node: &Arc<str>) {
+        *self.0.borrow_mut().broken_connections.entry(node.clone()).or_default() += 1;
+    }
+
+    /// Returns how many connections from the clients to `node` have broken.
+    pub(super) fn broken_connections(&self, node: &str) -> u64 {
+        self.0.borrow().broken_connections.get(node).copied().unwrap_or_default()
     }
 
     /// Notes that a client has ended its final reads, and returns how many have.

@@ -23,6 +23,8 @@ pub struct SharedHistory {
     lists_fault_hosts: bool,
     /// The description of each active fault, keyed by step ID.
     active_faults: Arc<Mutex<BTreeMap<u32, String>>>,
+    /// See [`Recording::retries`](crate::recording::Recording::retries).
+    retries: Arc<Mutex<BTreeMap<u64, u64>>>,
 }
 
 /// Returns an invocation on `node`. Its index and its time are assigned when it is recorded.
@@ -44,6 +46,16 @@ impl SharedHistory {
     /// Records a client's invocation or completion at the current time, and returns its index.
     pub(crate) fn record_client_event(&self, event: Event<'_>) -> usize {
         self.append(Event { time: message_log::now(), ..event })
+    }
+
+    /// Records that the invocation with index `retry` repeats the request of the invocation with index `first`.
+    pub(super) fn record_retry(&self, retry: u64, first: u64) {
+        self.retries.lock().expect("the mutex is not poisoned").insert(retry, first);
+    }
+
+    /// Removes and returns the retries.
+    pub(super) fn take_retries(&self) -> BTreeMap<u64, u64> {
+        std::mem::take(&mut self.retries.lock().expect("the mutex is not poisoned"))
     }
 
     /// Changes the node of a recorded invocation to the node that completed the operation, after other nodes had

@@ -104,6 +104,7 @@ impl RunState {
 
         let mut recording = Recording {
             history: self.history.take(),
+            retries: self.history.take_retries(),
             record: message_log,
             contents,
             annotations,

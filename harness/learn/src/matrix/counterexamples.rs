@@ -6,7 +6,8 @@ pub use netsplit_compare::experiment::example::dir_name;
 use netsplit_core::report::table::{Row, Table};
 
 use super::aggregate::Aggregate;
-use super::tour::{STOPS, Stop};
+use super::tour::STOPS;
+
 use super::{Scope, SweepError};
 use crate::judge::Signature;
 use crate::planted_bugs::bugs::{BUGS, Bug};
@@ -22,10 +23,8 @@ pub const GALLERY_DIR: &str = "gallery";
 pub struct Counterexample {
     /// The signature of the anomaly.
     pub signature: Signature,
-    /// The name of the run's workload.
-    pub workload: String,
-    /// The name of the run's nemesis.
-    pub nemesis: String,
+    /// The scenario of the run. Its system has any parameters, and the stricter model that shows an allowed anomaly.
+    pub cell: Cell,
     /// The run's seed.
     pub seed: u64,
     /// How often the anomaly occurs among runs that differ only in their seed.
@@ -46,8 +45,7 @@ pub fn from_aggregates(aggregates: &[Aggregate], seed_count: u64) -> Vec<Counter
         if !counterexamples.iter().any(has_same_anomaly) {
             counterexamples.push(Counterexample {
                 signature: signature.clone(),
-                workload: workload.clone(),
-                nemesis: aggregate.nemesis.clone(),
+                cell: Cell::new(&signature.system, workload, &aggregate.nemesis),
                 seed: *seed,
                 frequency: Frequency { alike: aggregate.alike, runs: seed_count, command: None },
             });
@@ -64,20 +62,14 @@ pub fn uncovered_bugs(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<
             .iter()
             .any(|existing| existing.signature.system == bug.system && bug.is_detected_by(&existing.signature))
     };
-    let is_listed = |name| scope.registry.systems().iter().any(|system| system.name == name);
-    // An unlisted variant is in scope if its correct implementation is in scope.
-    let is_in_scope = |bug: &&Bug| {
-        let listed_system = if is_listed(bug.system) { bug.system } else { bug.twin };
-        scope.systems.iter().any(|system| system.name == listed_system)
-    };
-    BUGS.iter().filter(is_in_scope).filter(|bug| !has_counterexample(bug)).copied().collect()
+    BUGS.iter().filter(|bug| scope.includes(bug.system) && !has_counterexample(bug)).copied().collect()
 }
 
 /// Returns the counterexample for a buggy variant, given the signatures of each of its runs in seed order. Returns
 /// `None` if no run exposed the bug.
 pub fn from_bug_runs(bug: &Bug, runs: &[Vec<Signature>]) -> Option<Counterexample> {
     let signature = runs.iter().find_map(|run| bug.find_detection(run))?;
-    from_runs(&Cell::new(bug.system, bug.workload, bug.nemesis), signature, runs)
+    from_runs(&bug.cells()[0], signature, runs)
 }
 
 /// Returns the first of the runs of `cell` that has `signature`.
@@ -85,8 +77,7 @@ pub(super) fn from_runs(cell: &Cell, signature: Signature, runs: &[Vec<Signature
     let seed = runs.iter().position(|run| run.contains(&signature))? as u64;
     let matching_runs = runs.iter().filter(|run| run.contains(&signature)).count() as u64;
     Some(Counterexample {
-        workload: cell.workload.clone(),
-        nemesis: cell.nemesis.clone(),
+        cell: cell.clone(),
         seed,
         frequency: Frequency { alike: matching_runs, runs: runs.len() as u64, command: None },
         signature,
@@ -99,18 +90,10 @@ impl Counterexample {
         dir_name(&self.signature.system, &self.signature.anomaly)
     }
 
-    /// Returns the scenario of the run. Only a stricter model shows an anomaly that the design allows.
-    fn cell(&self) -> Cell {
-        let stop = STOPS.iter().find(|stop| dir_name(stop.system, stop.anomaly) == self.dir_name());
-        let cell =
-            stop.and_then(Stop::cell).filter(|cell| cell.workload == self.workload && cell.nemesis == self.nemesis);
-        cell.unwrap_or_else(|| Cell::new(&self.signature.system, &self.workload, &self.nemesis))
-    }
-
     /// Returns the command that repeats the batch of runs in which the counterexample was found.
     pub(crate) fn command_from(&self, first_seed: u64, scope: &Scope) -> String {
         scope
-            .run_params(&self.cell(), 0)
+            .run_params(&self.cell, 0)
             .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed + self.frequency.runs))
     }
 
@@ -121,7 +104,7 @@ impl Counterexample {
         max_candidates: usize,
         should_stop: &(dyn Fn() -> bool + Sync),
     ) -> Result<ShrinkResult, SweepError> {
-        let trial = scope.run_params(&self.cell(), self.seed).run(&scope.registry)?;
+        let trial = scope.run_params(&self.cell, self.seed).run(&scope.registry)?;
         Ok(counterexamples::shrink_bounded(trial, &self.signature, max_candidates, should_stop)?)
     }
 }
@@ -145,7 +128,7 @@ const COLUMNS: [&str; 12] = [
 pub fn data_table(counterexamples: &[(Counterexample, Size)]) -> Table {
     let mut table = Table::new(&COLUMNS);
     for (counterexample, size) in counterexamples {
-        let Counterexample { signature, workload, nemesis, seed, frequency } = counterexample;
+        let Counterexample { signature, cell: Cell { workload, nemesis, .. }, seed, frequency } = counterexample;
         let numeric_cells =
             [*seed, frequency.alike, frequency.runs, size.faults as u64, size.operations as u64, size.nodes as u64];
         let text_cells =

@@ -39,8 +39,7 @@ pub fn find_examples(
         }
     }
 
-    let is_in_scope = |name| include_buggy_variants && scope.systems.iter().any(|system| system.name == name);
-    for stop in STOPS.iter().filter(|stop| is_in_scope(stop.system)) {
+    for stop in STOPS.iter().filter(|stop| include_buggy_variants && scope.includes(stop.system)) {
         let Some(cell) = stop.cell() else { continue };
         let runs = signatures_by_seed(cell.clone())?;
         let signature = runs.iter().flatten().find(|signature| signature.anomaly == stop.anomaly);

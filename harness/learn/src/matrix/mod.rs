@@ -36,6 +36,7 @@ mod tour;
 #[cfg(test)]
 mod tests;
 
+use crate::planted_bugs::bugs::BUGS;
 use std::time::Duration;
 
 use netsplit_campaign::SweepError;
@@ -87,6 +88,14 @@ impl Scope {
             }
         }
         cells
+    }
+
+    /// Returns whether the named system is in scope. An unlisted variant is if its correct implementation is.
+    fn includes(&self, name: &str) -> bool {
+        let is_listed = self.registry.systems().iter().any(|system| system.name == name);
+        let bug = BUGS.iter().find(|bug| bug.system == name && !is_listed);
+        let listed_name = bug.map_or(name, |bug| bug.twin);
+        self.systems.iter().any(|system| system.name == listed_name)
     }
 
     /// Returns the parameters for running `cell` with `seed`.

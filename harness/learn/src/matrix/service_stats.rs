@@ -35,7 +35,7 @@ impl ServiceStats {
         let period = after_warm_up(case);
         let sent_messages = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
         let messages = sent_messages.filter(|message| period.contains(&message.time())).count();
-        let Totals { served, latencies, .. } = Totals::new(case, &operations);
+        let Totals { served, latencies, .. } = Totals::new(case, recording, &operations);
         ServiceStats { answered: served, majority, minority, latencies, messages: messages as u64 }
     }
 

@@ -11,7 +11,7 @@ pub(super) struct Stop {
     search: Option<[&'static str; 3]>,
 }
 
-pub(super) const STOPS: [Stop; 9] = [
+pub(super) const STOPS: [Stop; 10] = [
     Stop {
         system: "ping-pong",
         anomaly: "below-lower-bound",
@@ -43,6 +43,12 @@ pub(super) const STOPS: [Stop; 9] = [
         search: None,
     },
     Stop { system: "quorum-lww", anomaly: "stale-read", lesson: "A fast clock lets an older write win", search: None },
+    Stop {
+        system: "quorum-serves-empty",
+        anomaly: "lost",
+        lesson: "Replacing the hosts loses a write unless each new host is refilled",
+        search: Some(["durable", "set", "replace"]),
+    },
     Stop {
         system: "crdt",
         anomaly: "stale-read",

@@ -47,7 +47,7 @@ impl Bug {
     }
 
     /// Returns `true` if the correct implementation claims to tolerate the bug's nemeses.
-    pub fn twin_claims_the_faults(&self, registry: &Registry) -> Result<bool, UnknownNameError> {
+    pub fn has_claimed_faults(&self, registry: &Registry) -> Result<bool, UnknownNameError> {
         let nemeses = registry.parse_nemesis_list(self.nemesis)?;
         let families: Vec<&str> = nemeses.iter().flat_map(|nemesis| nemesis.families).copied().collect();
         Ok(registry.system(self.twin)?.claim_under(&families).is_some())

@@ -46,7 +46,7 @@ pub fn test_seeds(
         }
     }
 
-    let is_claimed = bug.twin_claims_the_faults(registry).map_err(|error| SweepError::Plan(error.into()))?;
+    let is_claimed = bug.has_claimed_faults(registry).map_err(|error| SweepError::Plan(error.into()))?;
     let mut result = BugResult::from_runs(bug, runs, is_claimed);
     for (seed, _) in result.first.iter_mut().chain(&mut result.alarms.1) {
         *seed += seeds.start;
@@ -73,7 +73,7 @@ pub struct BugResult {
 
 impl BugResult {
     /// Computes the result from the runs of `bug` and of its correct implementation. For `is_claimed`, see
-    /// [`Bug::twin_claims_the_faults`].
+    /// [`Bug::has_claimed_faults`].
     pub fn from_runs(bug: Bug, runs: &SignaturesByCell, is_claimed: bool) -> BugResult {
         let [buggy_runs, correct_runs] = bug.cells().map(|cell| runs[&cell].as_slice());
         let detections: Vec<Option<Signature>> =

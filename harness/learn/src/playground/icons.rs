@@ -18,6 +18,7 @@ pub(super) const HOURGLASS: Icon = Icon("M6 3h12v3L6 18v3h12v-3L6 6z");
 pub(super) const PAUSE: Icon = Icon("M8 5v14M16 5v14");
 pub(super) const PLAY: Icon = Icon("M7 4l13 8-13 8z");
 pub(super) const POWER: Icon = Icon("M12 3v9M7 6.5a8 8 0 1 0 10 0");
+pub(super) const REPLACE: Icon = Icon("M4 8h15l-4-4M20 16H5l4 4");
 pub(super) const RESTART: Icon = Icon("M20 14a8 8 0 1 1-1-6M20 3v6h-6");
 pub(super) const SLOW: Icon = Icon("M2 12q2.5-9 5 0t5 0 5 0 5 0");
 pub(super) const UNDO: Icon = Icon("M9 4L4 9l5 5M4 9h11a5 5 0 0 1 0 11h-4");

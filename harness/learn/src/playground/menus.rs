@@ -79,6 +79,7 @@ fn host_faults(scenario: &PageState, host: &String) -> Html {
                 (fault(HostFault::Crash, icons::CRASH, "Crash"))
             }
             (fault(HostFault::PowerOff, icons::POWER, "Power off"))
+            (fault(HostFault::Replace, icons::REPLACE, "Replace"))
             (partition)
             (fault(HostFault::Slow, icons::SLOW, "Slow down"))
             (fault(HostFault::Skew, icons::CLOCK, "Skew clock"))

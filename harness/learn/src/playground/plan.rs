@@ -19,6 +19,9 @@ use crate::plan::{Config, LinkLatency, MANUAL_NEMESIS, Plan};
 pub(super) const SLOW_MS: u64 = 200;
 pub(super) const SKEW_MS: i64 = 5000;
 
+/// The time from the loss of a host until its replacement starts.
+const REPLACEMENT_MS: u64 = 50;
+
 /// Returns one case for each design. Their main phases end at the same time.
 pub(super) fn cases(playground: &Playground, scenario: &PageState) -> Result<Vec<Case>> {
     let cases = scenario.systems.iter().map(|system| without_steps(playground, scenario, system));
@@ -50,6 +53,7 @@ fn without_steps(playground: &Playground, scenario: &PageState, system: &System)
             scripts: vec![Vec::new()],
             finale: Vec::new(),
             quiet_phase: Vec::new(),
+            retries_requests: false,
             start_ms: 0,
             length_ms: scenario.start_ms() + WAIT_MS,
             ..case.plan.clone()
@@ -115,7 +119,8 @@ fn add_steps(case: &Case, scenario: &PageState, length_ms: u64) -> Plan {
             }
         } else if let Some(fault) = to_fault(action, &hosts) {
             let end = scenario.steps[index + 1..].iter().find(|later| later.action.ends(action));
-            let lasts_ms = end.map_or(length_ms, |end| end.at_ms) - at_ms;
+            let lasts_ms =
+                if fault.is_operation() { REPLACEMENT_MS } else { end.map_or(length_ms, |end| end.at_ms) - at_ms };
             let id = plan.schedule.iter().map(|step| step.id + 1).max().unwrap_or_default();
             plan.schedule.push(netsplit_nemesis::Step { id, at_ms: *at_ms, lasts_ms, mid_sync: false, fault });
         }
@@ -145,6 +150,7 @@ fn to_fault(action: &Action, hosts: &[String]) -> Option<Fault> {
             Some(match kind {
                 HostFault::Crash => Fault::Crash { hosts },
                 HostFault::PowerOff => Fault::PowerLoss { hosts, torn_permille: 0 },
+                HostFault::Replace => Fault::Replace { hosts },
                 HostFault::Slow => Fault::Slow { hosts, delay: Delay::Constant(SLOW_MS) },
                 HostFault::Skew => Fault::Skew { hosts, clock: Skew::Jump(SKEW_MS) },
             })

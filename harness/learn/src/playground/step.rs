@@ -58,17 +58,21 @@ pub(super) enum Request {
 pub(super) enum HostFault {
     Crash,
     PowerOff,
+    /// Replaces the host with an empty one, which starts by itself.
+    Replace,
     Slow,
     Skew,
 }
 
 impl HostFault {
-    const ALL: [HostFault; 4] = [HostFault::Crash, HostFault::PowerOff, HostFault::Slow, HostFault::Skew];
+    const ALL: [HostFault; 5] =
+        [HostFault::Crash, HostFault::PowerOff, HostFault::Replace, HostFault::Slow, HostFault::Skew];
 
     pub(super) fn name(self) -> &'static str {
         match self {
             HostFault::Crash => "crash",
             HostFault::PowerOff => "power-off",
+            HostFault::Replace => "replace",
             HostFault::Slow => "slow",
             HostFault::Skew => "skew",
         }
@@ -187,6 +191,7 @@ impl Action {
             (Action::Partition(_), Action::Partition(_) | Action::Reconnect | Action::Heal)
             | (Action::CutLink(_), Action::Heal) => true,
             (Action::CutLink(cut), Action::CutLink(ends) | Action::HealLink(ends)) => cut == ends,
+            (Action::Fault { kind: HostFault::Replace, .. }, _) => false,
             (Action::Fault { host, kind }, Action::Restart(restarted)) => kind.stops_host() && host == restarted,
             (Action::Fault { kind, .. }, Action::Heal) => !kind.stops_host(),
             (Action::Fault { kind, .. }, _) => !kind.stops_host() && self == earlier,

@@ -30,7 +30,8 @@ fn random_action(rng: &mut ChaCha8Rng, scenario: &PageState) -> Action {
             [format!("create {node} p{page}"), format!("claim {node} a p{page}"), format!("update {node} a p{page}")];
         [&writes[..], &[format!("read {node} a")]].concat()
     };
-    let faults = ["partition", "crash", "power-off", "restart", "slow", "skew"].map(|fault| format!("{fault} {host}"));
+    let faults = ["partition", "crash", "power-off", "replace", "restart", "slow", "skew"]
+        .map(|fault| format!("{fault} {host}"));
     let others =
         [&faults[..], &["heal", "wait", "reconnect", "cut-link n1 n2", "heal-link n1 n2"].map(str::to_owned)].concat();
     let text = if rng.random() { requests } else { others }.choose(rng).unwrap().clone();

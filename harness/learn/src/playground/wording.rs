@@ -33,6 +33,7 @@ pub(super) fn describe_action(action: &Action) -> String {
         Action::Fault { kind, .. } => match kind {
             HostFault::Crash => format!("Crash {hosts}"),
             HostFault::PowerOff => format!("Power off {hosts}"),
+            HostFault::Replace => format!("Replace {hosts} with an empty host"),
             HostFault::Slow => format!("Slow the network links of {hosts} by {SLOW_MS} ms"),
             HostFault::Skew => format!("Set the clock of {hosts} {} s ahead", SKEW_MS / 1000),
         },

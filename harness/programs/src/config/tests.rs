@@ -110,6 +110,7 @@ fn config_errors_include_the_line_number_and_a_fix() {
             3,
             "unknown fault family `partitions` (did you mean `partition`?)",
         ),
+        ("health_check", "tolerates = [\"resize\"]\nhealth_check", 3, "real programs cannot be resized"),
         ("health_check", "files = { \"../x\" = \"\" }\nhealth_check", 3, "`../x` is not inside"),
         ("health_check", "copy = ['../x']\nhealth_check", 3, "`../x` is not inside"),
         (

@@ -1,6 +1,7 @@
 //! Semantic validation of a config that has been parsed successfully. Configs in capsules are also validated, because a
 //! capsule may be untrusted.
 
+use netsplit_nemesis::operations::RESIZE;
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
 
@@ -131,6 +132,10 @@ impl ProgramCluster {
 
     fn find_fault_family_error(&self) -> Option<ValidationError> {
         let families = self.tolerates.as_ref()?;
+        if families.iter().any(|name| name == RESIZE.name) {
+            return Some(new_error("tolerates", "real programs cannot be resized; remove `resize`".to_owned()));
+        }
+
         let known_families = builtin::fault_families();
         let name = families.iter().find(|name| !known_families.contains(&name.as_str()))?;
         Some(new_error("tolerates", unknown_name_message(("fault family", "fault families"), name, &known_families)))

@@ -49,6 +49,11 @@ impl Request {
         !["read", "create", "claim"].contains(&&*self.f) && self.result.get("refused").is_none()
     }
 
+    fn repeats(&self, earlier: &Request) -> bool {
+        let is_same = (&self.f, &self.key, &self.argument) == (&earlier.f, &earlier.key, &earlier.argument);
+        is_same && earlier.outcome == "fail" && earlier.done == self.sent
+    }
+
     fn precedes(&self, other: &Request) -> bool {
         self.lines.1 < other.lines.0
     }
@@ -61,6 +66,20 @@ impl Request {
             self.is_acknowledged_write() && self.argument == *value
         }
     }
+}
+
+/// Lets each request that went to several nodes end with its last attempt.
+fn merge_attempts(attempts: Vec<Request>) -> Vec<Request> {
+    let mut requests: Vec<Request> = Vec::new();
+    for attempt in attempts {
+        match requests.iter_mut().rfind(|earlier| earlier.process == attempt.process) {
+            Some(earlier) if attempt.repeats(earlier) => {
+                *earlier = Request { sent: earlier.sent, ..attempt };
+            }
+            _ => requests.push(attempt),
+        }
+    }
+    requests
 }
 
 #[derive(Clone)]
@@ -133,6 +152,11 @@ impl Run {
     /// Returns the run as if its probes were part of the workload.
     fn as_example(&self) -> Run {
         Run { workload_keys: self.positions.keys().cloned().collect(), is_example: true, ..self.clone() }
+    }
+
+    /// Returns the run as the users saw it, for figures that look at no key.
+    fn with_merged_attempts(&self) -> Run {
+        Run { requests: merge_attempts(self.requests.clone()), positions: BTreeMap::new(), ..self.clone() }
     }
 
     fn time(&self, column: &str) -> u64 {
@@ -433,8 +457,10 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
     expected.cells.insert("Nodes", format!("{}{}", nodes.len(), if has_redis { " + Redis" } else { "" }));
 
-    let counted = select(&["no-faults", "partition", "random-faults", "nemesis"]);
-    let with_examples = [&counted[..], &select(&["no-faults", "partition", "random-faults", "nemesis", "placement"])];
+    let mut counted = select(&["no-faults", "partition", "random-faults", "nemesis"]);
+    let operations = select(&["replace", "rolling-deploy", "resize", "restore"]);
+    counted.extend(operations.into_iter().filter(|run| !run.row["verdict"].is_empty()));
+    let with_examples = [&counted[..], &[&counted[..], &select(&["placement"])].concat()];
     expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], [&counted, &[]], |run| {
         run.final_misses().iter().map(|misses| misses.contains(&false) && misses.contains(&true)).collect()
     });
@@ -471,7 +497,8 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     });
     expected.add_downtime(&select(&["host-failure", "failover"]));
 
-    let faulty = select(&["random-faults"]);
+    let merged: Vec<Run> = select(&["random-faults"]).into_iter().map(Run::with_merged_attempts).collect();
+    let faulty: Vec<&Run> = merged.iter().collect();
     let outcomes =
         |run: &&Run| run.requests.iter().filter(|request| run.is_after_warm_up(request)).map(Request::is_ok).collect();
     let columns = ["random_faults_served", "random_faults_requests"];

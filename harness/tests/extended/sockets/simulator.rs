@@ -65,6 +65,7 @@ pub(super) fn observe(row: &Row) -> Vec<Observation> {
         finale: Vec::new(),
         quiet_phase: Vec::new(),
         finale_nodes: Vec::new(),
+        retries_requests: false,
         ..case.plan.clone()
     };
     for host in plan.latencies.iter_mut().flat_map(|link| [&mut link.a, &mut link.b]) {

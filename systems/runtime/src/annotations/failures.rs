@@ -48,6 +48,11 @@ impl FailureReason {
         record(&text, |_| Some(Failure { reason: self, words: text.clone() }));
         text
     }
+
+    /// Returns the reason that the current run has recorded for `text`.
+    pub fn of(text: &str) -> Option<FailureReason> {
+        RunContext::with(|context| context.errors.borrow().failures.get(text).map(|failure| failure.reason.clone()))
+    }
 }
 
 /// Records that `outer`, which passes the error `inner` on, has the same reason. Returns `outer`.

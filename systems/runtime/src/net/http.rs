@@ -140,6 +140,11 @@ impl Client {
         }
     }
 
+    /// Closes the connection to `node`. The next call opens a new one.
+    pub fn disconnect(&mut self, node: &str) {
+        self.connections.remove(node);
+    }
+
     /// Sends `request` to `node` and waits for the complete response.
     pub async fn call(&mut self, node: &Arc<str>, request: Request<Full<Bytes>>) -> Result<Response<Bytes>, CallError> {
         let start_time = tokio::time::Instant::now();

@@ -73,6 +73,7 @@ fn sample_plan() -> Plan {
         quiet_ms: 500,
         recovery_ms: 1000,
         deadline_ms: 1000,
+        retries_requests: false,
         schedule: Vec::new(),
         scripts: vec![Vec::new(); 2],
         finale: Vec::new(),

@@ -29,16 +29,16 @@ defmodule Shortener.Ring do
 
   @impl true
   def init(nil) do
-    # Node.list/0 would be wrong here, because each side of a partition would choose a different owner.
-    names = :binary.split(System.fetch_env!("NODES"), ",", [:global])
-
-    points =
-      for name <- names, point <- 1..@points_per_node do
-        {:erlang.phash2({name, point}), String.to_atom(name)}
-      end
-
-    :persistent_term.put(__MODULE__, Enum.sort(points))
+    if follows_connections?(), do: :net_kernel.monitor_nodes(true)
+    build_ring()
     {:ok, %{}}
+  end
+
+  # A link may have had another owner since it was cached.
+  @impl true
+  def handle_info({event, _node}, _cached) when event in [:nodeup, :nodedown] do
+    build_ring()
+    {:noreply, %{}}
   end
 
   @impl true
@@ -52,5 +52,24 @@ defmodule Shortener.Ring do
       {:ok, url} -> {:reply, {:ok, url}, Map.put(cached, code, url)}
       error -> {:reply, error, cached}
     end
+  end
+
+  defp follows_connections?, do: System.get_env("RING") == "connected"
+
+  defp members do
+    if follows_connections?() do
+      Enum.map([node() | Node.list()], &Atom.to_string/1)
+    else
+      :binary.split(System.fetch_env!("NODES"), ",", [:global])
+    end
+  end
+
+  defp build_ring do
+    points =
+      for name <- members(), point <- 1..@points_per_node do
+        {:erlang.phash2({name, point}), String.to_atom(name)}
+      end
+
+    :persistent_term.put(__MODULE__, Enum.sort(points))
   end
 end
