@@ -185,3 +185,41 @@ fn real_time_run_injects_faults_and_does_not_offer_replay() {
         shrink_result.stderr
     );
 }
+
+/// Logs why it has started and how many writes its disk has, and then counts further writes there.
+const COUNTING_SERVER: &str = r#"
+import http.server, os
+log = open("writes", "ab", buffering=0)
+print("start:", os.environ.get("NETSPLIT_START_REASON"), log.tell(), flush=True)
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_error(404)
+    def do_PUT(self):
+        log.write(b".")
+        os.fsync(log.fileno())
+        self.send_response(204)
+        self.end_headers()
+    def log_message(self, *_): pass
+http.server.HTTPServer(("", 80), Handler).serve_forever()
+"#;
+
+#[test]
+fn a_program_is_told_why_its_disk_is_new() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = "nodes = 1\ncommand = '/usr/bin/python3 {here}/server.py'\n\
+                  [registers]\nwrite = { put = '/{key}/{value}' }\nread = { get = '/{key}' }\n";
+    std::fs::write(dir.path().join("netsplit.toml"), config).unwrap();
+    std::fs::write(dir.path().join("server.py"), COUNTING_SERVER).unwrap();
+
+    let faults = "--fault restore=n1,at=2s,for=3s --fault crash=n1,at=7s,for=100ms --fault replace=n1,at=9s,for=100ms";
+    run_netsplit_in_dir(&format!("run netsplit.toml --duration 11s --rate 20 --no-shrink {faults}"), dir.path());
+
+    let log = std::fs::read_to_string(dir.path().join("latest/nodes.log")).unwrap();
+    let starts = log.lines().filter_map(|line| line.split_once("start: ")?.1.split_once(' '));
+    let (reasons, counts): (Vec<&str>, Vec<u32>) =
+        starts.map(|(reason, count)| (reason, count.parse::<u32>().unwrap())).unzip();
+    assert_eq!(reasons, ["None", "restore", "None", "replacement"]);
+
+    // About ten writes arrive per second, and those of the three seconds after the backup are lost.
+    assert!((5..35).contains(&counts[1]) && counts[2] > counts[1] && counts[3] == 0, "{counts:?}");
+}

@@ -151,3 +151,15 @@ fn the_caches_agree_with_a_restored_redis() {
         assert!(final_reads.all(|read| read.response().is_some_and(|url| !lost_urls.contains(url))), "{system}");
     }
 }
+
+#[test]
+fn an_empty_primary_that_returns_before_a_failover_erases_its_replicas() {
+    let replace_primary = |downtime_ms| {
+        let trial = run("redis-failover", "set", vec![(1000, downtime_ms, Fault::Replace { hosts: on("n1") })]);
+        let has_erased = |line: &str| line.contains("discards its log") && line.contains("copies the log of n1");
+        let erasures = trial.recording.log.host_lines().filter(|line| has_erased(line.text)).count();
+        (trial.results.overall, erasures)
+    };
+    assert_eq!(replace_primary(50), (Overall::Invalid, 2));
+    assert_eq!(replace_primary(4000).1, 0);
+}

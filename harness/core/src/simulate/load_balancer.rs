@@ -19,7 +19,7 @@ pub(super) struct LoadBalancer {
     can_use_any_node: bool,
     operator: Operator,
     tracker: ProgressTracker,
-    /// How many connections to each node had broken when this client last used the node.
+    /// How often the connections to each node had broken when this client last used the node.
     known_breaks: BTreeMap<Arc<str>, u64>,
 }
 
@@ -55,9 +55,9 @@ impl LoadBalancer {
         }
     }
 
-    /// Returns whether any connection to `node` has broken since the last call for that node.
+    /// Returns whether a connection to `node` has broken, or the operator has restarted it, since the last call for that node.
     pub(super) fn must_reconnect(&mut self, node: &Arc<str>) -> bool {
-        let breaks = self.tracker.broken_connections(node);
+        let breaks = self.tracker.broken_connections(node) + self.operator.restarts(node);
         breaks > 0 && self.known_breaks.insert(node.clone(), breaks) != Some(breaks)
     }
 

@@ -13,6 +13,7 @@ use super::{Reign, Reply, VariantConfig};
 use crate::annotations::Role;
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
+use crate::node::lifecycle::StartReason;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeError, spawn};
@@ -78,7 +79,9 @@ impl Server {
             Memory { reign: Reign { epoch: 0, primary: first_node, settled: false, incarnation: None }, voted: 0 };
 
         let mut persistent_state = saved_states.into_iter().next_back().unwrap_or(initial_state);
-        if variant.syncs_in_background() && persistent_state.reign.primary == node.id {
+        let may_have_shorter_log =
+            variant.syncs_in_background() || node.lifecycle.start_reason() != StartReason::Ordinary;
+        if may_have_shorter_log && persistent_state.reign.primary == node.id {
             let incarnation = persistent_state.reign.incarnation.get_or_insert(0);
             *incarnation = node.next_incarnation(*incarnation);
             persistent_journal.rewrite([&persistent_state])?;

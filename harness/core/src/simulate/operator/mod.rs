@@ -42,6 +42,8 @@ struct State {
     rust_nodes: BTreeSet<String>,
     /// The hosts that have ever listened for clients. Others are ready without listening.
     listening_hosts: BTreeSet<String>,
+    /// How often an operation has restarted each host.
+    restarts: BTreeMap<String, u64>,
     list: MemberList,
     current: Option<Operation>,
     /// Whether an operation of the plan may still be waiting or in progress.
@@ -148,6 +150,9 @@ impl Operator {
         }
 
         let Some(operation) = state.current.as_mut().filter(|operation| operation.step_id == step.id) else { return };
+        for host in &hosts {
+            *state.restarts.entry(host.clone()).or_default() += 1;
+        }
         match std::mem::replace(&mut operation.stage, Stage::Starting { unready: hosts.clone() }) {
             Stage::Stopping { running } => record_exits(history, now, &running, "it was killed after its grace period"),
             Stage::Lost => state.announce_new_disks(&hosts, StartReason::Replacement),
@@ -205,6 +210,11 @@ impl Operator {
             !matches!(operation.stage, Stage::BackedUp) && operation.hosts.iter().any(|host| host == node)
         });
         state.list.members.contains(node) && !is_operated_on
+    }
+
+    /// Returns how often an operation has restarted `host`.
+    pub(super) fn restarts(&self, host: &str) -> u64 {
+        self.0.borrow().restarts.get(host).copied().unwrap_or_default()
     }
 
     /// Returns the hosts for which the operation in progress is waiting.
