@@ -211,15 +211,16 @@ fn a_program_is_told_why_its_disk_is_new() {
     std::fs::write(dir.path().join("netsplit.toml"), config).unwrap();
     std::fs::write(dir.path().join("server.py"), COUNTING_SERVER).unwrap();
 
-    let faults = "--fault restore=n1,at=2s,for=3s --fault crash=n1,at=7s,for=100ms --fault replace=n1,at=9s,for=100ms";
+    let faults =
+        "--fault restore=n1,at=5s,for=3s --fault crash=n1,at=10s,for=100ms --fault replace=n1,at=12s,for=100ms";
     run_netsplit_in_dir(&format!("run netsplit.toml --duration 11s --rate 20 --no-shrink {faults}"), dir.path());
 
-    let log = std::fs::read_to_string(dir.path().join("latest/nodes.log")).unwrap();
+    let log = std::fs::read_to_string(dir.path().join("latest/log.txt")).unwrap();
     let starts = log.lines().filter_map(|line| line.split_once("start: ")?.1.split_once(' '));
     let (reasons, counts): (Vec<&str>, Vec<u32>) =
         starts.map(|(reason, count)| (reason, count.parse::<u32>().unwrap())).unzip();
     assert_eq!(reasons, ["None", "restore", "None", "replacement"]);
 
-    // About ten writes arrive per second, and those of the three seconds after the backup are lost.
-    assert!((5..35).contains(&counts[1]) && counts[2] > counts[1] && counts[3] == 0, "{counts:?}");
+    // Up to ten writes arrive per second from 3 s on, and the backup has only those of the first two seconds.
+    assert!((5..30).contains(&counts[1]) && counts[2] > counts[1] && counts[3] == 0, "{counts:?}");
 }
