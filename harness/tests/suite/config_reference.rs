@@ -130,7 +130,9 @@ fn the_schema_has_exactly_the_enum_values_of_the_parser() {
             if rule["type"] == "array" { (&rule["items"], json!(["?"])) } else { (rule, json!("?")) };
         let values: BTreeSet<String> = serde_json::from_value(rule["enum"].clone()).unwrap_or_default();
         if path == "tolerates" {
-            assert!(NEMESES.iter().flat_map(|nemesis| nemesis.families).all(|family| values.contains(*family)));
+            let families = NEMESES.iter().flat_map(|nemesis| nemesis.families);
+            let missing: Vec<_> = families.filter(|family| !values.contains(**family)).collect();
+            assert_eq!(missing, [&"resize"], "real programs cannot be resized");
             load_config(&parse_toml(&format!("{BASE_CONFIG}\ntolerates = {}", rule["enum"])))
                 .expect("every family is valid");
         } else {

@@ -13,7 +13,7 @@ use netsplit_systems::shortener::short_code;
 
 use crate::saved_runs::{latest_trial, run_in};
 
-const SMALL: &str = "--nodes 2 --duration 2s --rate 20 --jobs 1 --no-shrink --out .";
+const SMALL: &str = "--nodes 2 --duration 3s --rate 20 --jobs 1 --no-shrink --out .";
 
 #[test]
 fn the_second_seed_checks_a_response_to_every_request() {

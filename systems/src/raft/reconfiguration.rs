@@ -58,7 +58,9 @@ impl<C> Raft<C> {
             leadership.followers.get(name).is_some_and(|follower| follower.disk != voters.disks[name])
         };
         let is_unlisted = |name: &Arc<str>| !self.member_list.members.contains(name) && *name != self.member.name;
-        let removed = voters.disks.keys().find(|name| is_lost(name) || is_unlisted(name));
+        // A leader that is no voter itself could otherwise remove the last one.
+        let removed =
+            voters.disks.keys().find(|name| is_lost(name) || is_unlisted(name)).filter(|_| voters.disks.len() > 1);
         let added = self.caught_up_learner(leadership);
         if removed.is_none() && added.is_none() {
             return None;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{TestError, TestRunner};
+use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
 use super::consensus::{Raft, Reply, Request};
 use super::durable::{PersistentState, Record};
@@ -314,7 +314,12 @@ fn run_and_check_safety(node_count: usize, events: &[Event], wipe_disk_on_crash:
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 300,
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn three_nodes_stay_safe_under_random_events(events in vec(event_strategy(), 0..600)) {

@@ -6,7 +6,7 @@ use netsplit_nemesis::Target;
 use netsplit_runtime::node::REDIS_HOST;
 
 use super::*;
-use crate::inputs::{NamedSituation, Situation};
+use crate::inputs::{NamedSituation, Operation, Situation};
 use crate::registry::Registry;
 use crate::table::Scorecard;
 use crate::table::sightings::Cause;
@@ -26,9 +26,12 @@ fn all_shorteners_get_the_same_requests_links_and_fault_times() {
     let nemeses = Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
     let settings = ComparisonSettings { nemeses, seeds: 3, nodes: Some(5), ..ComparisonSettings::default() };
     let inputs_of = |system| {
-        // Clients avoid a node that has lost power, and that node can stand in for Redis.
-        let is_common =
-            |scenario: &Scenario| scenario.hosts() != [REDIS_HOST] && !scenario.belongs_to(&Situation::PowerLoss);
+        // Clients avoid a node that has lost power, and that node can stand in for Redis. Redis is also one more host
+        // to replace and to restore.
+        let differ = [Situation::PowerLoss, Situation::REPLACEMENT, Situation::Operation(Operation::Restore)];
+        let is_common = |scenario: &Scenario| {
+            scenario.hosts() != [REDIS_HOST] && !differ.iter().any(|situation| scenario.belongs_to(situation))
+        };
         let experiment = plan(system, &settings).filter(|run| is_common(&run.scenario));
         let inputs = cases(&experiment).map(|Case { mut plan, .. }| {
             let mut requests = plan.scripts.concat();

@@ -36,7 +36,7 @@ const FILE_TYPE_MARKER: &str = "netsplit capsule";
 
 /// The revision of the simulator, which includes the example systems, the engine for real programs and the checkers.
 /// Increment it with every change that can give a stored plan another digest or another verdict.
-const SIMULATOR_REVISION: u32 = 7;
+const SIMULATOR_REVISION: u32 = 8;
 
 /// The maximum size of a capsule file, in bytes. An hour at the default rate takes about 45 MiB.
 const MAX_CAPSULE_BYTES: u64 = 256 << 20;

@@ -108,7 +108,7 @@ fn a_create_does_not_miss_a_write_of_its_own_value() {
 fn a_log_entry_whose_value_was_replaced_is_not_unapplied() {
     let config = linearizable("raft-stale-read:batch-events=8:snapshot-entries=5", "crowd", "depose,late,skew");
     let cause = cause_of_whole_run(&Config { nodes: 3, clients: 20, ..config }, 12);
-    assert!(cause.contains("read #1767 consulted n3, which lacked it"), "{cause}");
+    assert!(cause.contains("read #1775 consulted n3, which lacked it"), "{cause}");
 }
 
 fn run_plan(name: &str) -> Trial {
