@@ -17,7 +17,7 @@ pub enum Family {
     Crash,
     /// Power loss, which discards unsynced writes.
     PowerLoss,
-    /// Loss of a whole disk, which nobody announces.
+    /// Unannounced loss of a whole disk.
     Amnesia,
     /// Replacements of hosts with empty hosts.
     Replace,

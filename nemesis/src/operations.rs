@@ -38,7 +38,7 @@ pub const ROLLING_DEPLOY: Nemesis = Nemesis {
 /// Replaces the hosts in turn. Some episodes replace all of them as fast as the operator can.
 pub const REPLACE: Nemesis = Nemesis {
     name: "replace",
-    about: "replaces the hosts in turn with empty hosts, which are told that they are replacements",
+    about: "replaces the hosts in turn with empty hosts, which know that they are replacements",
     families: &["replace"],
     schedule: |rng, cluster, phase| {
         let mut hosts = hosts_in_turn(rng, cluster);
@@ -79,7 +79,7 @@ pub const RESTORE: Nemesis = Nemesis {
 /// nodes.
 pub const RESIZE: Nemesis = Nemesis {
     name: "resize",
-    about: "asks one or more nodes to leave the cluster, and later to join it again",
+    about: "removes one or more nodes from the cluster, and later adds them again",
     families: &["resize"],
     schedule: |rng, cluster, phase| {
         let max_count = cluster.nodes.len() - 1;

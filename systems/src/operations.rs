@@ -1,4 +1,4 @@
-//! What the example systems share for deploys, replacements, restores and resizes.
+//! The code that the example systems share for deploys, replacements, restores and resizes.
 
 use std::time::Duration;
 

@@ -204,7 +204,7 @@ http.server.HTTPServer(("", 80), Handler).serve_forever()
 "#;
 
 #[test]
-fn a_program_is_told_why_its_disk_is_new() {
+fn a_program_gets_the_reason_for_its_new_disk() {
     let dir = tempfile::tempdir().unwrap();
     let config = "nodes = 1\ncommand = '/usr/bin/python3 {here}/server.py'\n\
                   [registers]\nwrite = { put = '/{key}/{value}' }\nread = { get = '/{key}' }\n";

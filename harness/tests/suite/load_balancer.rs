@@ -52,7 +52,7 @@ fn a_reboot_fails_at_most_the_write_that_finds_the_dead_connection() {
     let reboot = Fault::PowerLoss { hosts: on("n1"), torn_permille: 0 };
     let mut case = plan("crdt", "retarget", vec![(3000, 100, reboot)]).unwrap();
 
-    // A request that is under way during the reboot has an unknown outcome in any case.
+    // A request that is in progress during the reboot has an unknown outcome in any case.
     let busy_ms = case.start_ms + 2900..case.start_ms + 3200;
     case.plan.scripts.iter_mut().for_each(|script| script.retain(|request| !busy_ms.contains(&request.at_ms)));
     let without_retries = case.with_plan(Plan { retries_requests: false, ..case.plan.clone() }).unwrap();

@@ -88,23 +88,23 @@ pub enum Fault {
         #[serde(default)]
         torn_permille: u16,
     },
-    /// Hosts lose power and their disks. They restart at the end of the step, and nobody tells them of the loss.
+    /// Hosts lose power and their disks. They restart at the end of the step, and do not know of the loss.
     Amnesia {
         /// The hosts that lose their disks.
         hosts: Vec<Target>,
     },
-    /// Hosts are lost along with their disks. At the end of the step, empty hosts start and are told that they are
+    /// Hosts are lost along with their disks. At the end of the step, empty hosts start and know that they are
     /// replacements.
     Replace {
         /// The hosts that are replaced.
         hosts: Vec<Target>,
     },
-    /// The disks of hosts are copied. At the end of the step, the hosts restart from the copies, and are told so.
+    /// The disks of hosts are copied. At the end of the step, the hosts restart from the copies, and know it.
     Restore {
         /// The hosts that are restored.
         hosts: Vec<Target>,
     },
-    /// Nodes are asked to leave the cluster, and keep running. They join again at the end of the step. If the step starts
+    /// Nodes leave the member list, and keep running. They join again at the end of the step. If the step starts
     /// at 0, the cluster is created without them.
     Leave {
         /// The nodes that leave.

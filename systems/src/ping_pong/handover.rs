@@ -39,7 +39,7 @@ impl PingPongNode {
     }
 
     async fn fetch_all_counts(&self, peer: &Arc<str>) -> Result<(), NodeError> {
-        let Reply::AllCounts(counts) = self.ask(peer, Request::AskAllCounts).await? else {
+        let Reply::AllCounts(counts) = self.request(peer, Request::AskAllCounts).await? else {
             return Err("the reply has no counts".into());
         };
         self.producer.resume_from(counts.get(&self.node_id).copied().unwrap_or(0)).await?;
@@ -49,12 +49,12 @@ impl PingPongNode {
     async fn hand_over_to(&self, member: &Arc<str>) {
         let mut counts = self.consumer.counts();
         counts.insert(self.node_id.clone(), self.producer.count());
-        while !matches!(self.ask(member, Request::HandOver(counts.clone())).await, Ok(Reply::Noted)) {
+        while !matches!(self.request(member, Request::HandOver(counts.clone())).await, Ok(Reply::Noted)) {
             sleep(RETRY_DELAY).await;
         }
     }
 
-    async fn ask(&self, peer: &Arc<str>, request: Request) -> Result<Reply, NodeError> {
+    async fn request(&self, peer: &Arc<str>, request: Request) -> Result<Reply, NodeError> {
         Ok(self.peers.request(peer, request, HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await?)
     }
 }

@@ -55,7 +55,7 @@ impl ElectionTimeout {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C> {
     /// A candidate requests a vote in `term`. If `trial` is set, the request is only a pre-vote. If `transfer` is set,
-    /// the previous leader has asked for the election.
+    /// the previous leader has requested the election.
     Vote {
         term: u64,
         last: LogPosition,
@@ -67,7 +67,7 @@ pub(super) enum Request<C> {
     Append { term: u64, round: u64, previous: LogPosition, entries: Vec<Arc<Entry<C>>>, commit: u64 },
     /// The leader of `term` sends its snapshot, because it has compacted entries that the follower lacks.
     InstallSnapshot { term: u64, round: u64, snapshot: Arc<Snapshot> },
-    /// The leader of `term` has stepped down, and asks the receiver to start an election (`TimeoutNow`).
+    /// The leader of `term` has stepped down, and requests an election from the receiver (`TimeoutNow`).
     TakeOver { term: u64 },
 }
 

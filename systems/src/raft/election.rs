@@ -20,7 +20,7 @@ pub(super) enum Campaign {
     PreVote,
     /// The election that follows a successful pre-vote.
     Ordinary,
-    /// An election that the previous leader has asked for.
+    /// An election that the previous leader has requested.
     Transfer,
 }
 

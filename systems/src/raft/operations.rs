@@ -16,7 +16,7 @@ use crate::operations::wait_until;
 /// The longest that a leader delays its stop. A successor may be unreachable.
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What the event loop publishes about the cluster. Clones share the same state.
+/// The state of the cluster that the event loop publishes. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct ClusterStatus {
     pub(super) leader: WatchedValue<Option<Arc<str>>>,

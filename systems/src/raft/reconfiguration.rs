@@ -106,7 +106,7 @@ impl<C> Raft<C> {
         successors.map(|(name, follower)| (name, follower.match_index))
     }
 
-    /// Asks a successor with the whole log to start an election. The leader steps down first, which ends its lease.
+    /// Requests an election from a successor with the whole log. The leader steps down first, which ends its lease.
     fn hand_over(&mut self) {
         let last_index = self.log.last_position().index;
         let successor = self.successors().find(|(_, match_index)| *match_index == last_index);

@@ -112,13 +112,13 @@ impl Experiment {
             Operation::Resize => self.sample.nodes.len() > 1 && compared.claims(operation),
             _ => self.sample.node_kind().unsupported_reason(operation.nemesis().families[0]).is_none(),
         };
-        let is_usual = if compared.is_real() {
+        let is_default = if compared.is_real() {
             operation == Operation::Replace && compared.claims(operation)
         } else {
             compared.is_shortener()
         };
         is_possible
-            && (is_usual && self.settings.traffic.is_none() || self.settings.names(&Situation::Operation(operation)))
+            && (is_default && self.settings.traffic.is_none() || self.settings.names(&Situation::Operation(operation)))
     }
 
     /// Returns one host of each kind, if the user named a nemesis that chooses among several kinds of hosts.

@@ -94,7 +94,7 @@ impl ComparisonSettings {
         self.situations.iter().any(|named| named.situation == *situation)
     }
 
-    /// Returns whether the first screen gets a row for `situation`, because the user has named it and no usual row describes it.
+    /// Returns whether the first screen gets a row for `situation`, because the user has named it and no default row describes it.
     pub(crate) fn adds_row_for(&self, situation: &Situation) -> bool {
         let is_on_page_only = situation.is_operation() && *situation != Situation::REPLACEMENT;
         !situation.is_standard() || is_on_page_only && self.names(situation)

@@ -101,7 +101,7 @@ impl Observation {
         if results.was_checked() || !run.scenario.has_verdict() {
             observation.figures = measure(completed_run, facts, &freshness);
         }
-        // The row of an operation shows what a design loses that claims nothing about it.
+        // If a design claims nothing about an operation, only the row of that operation shows the losses.
         if !run.scenario.has_verdict()
             || run.scenario.is_operation() && case.system.claim_under(&case.families()).is_none()
         {

@@ -114,7 +114,7 @@ impl Run {
             return Ok(Clients::default());
         }
 
-        // The other runs measure what certain nodes serve, and already route their requests around a failure.
+        // The other runs measure the service at certain nodes, and already route their requests around a failure.
         case.plan.retries_requests &= self.scenario.situation().is_some_and(Situation::has_passing_faults);
 
         let planner = Planner::new(case, placement, settings);

@@ -51,7 +51,7 @@ pub(crate) fn is_stuck(row: &SituationRow) -> bool {
     row.value(&CATCH_UP).is_some_and(f64::is_infinite)
 }
 
-/// Says what the replacement of every host loses, and how long a new host needs to get its copies back.
+/// Describes the losses from the replacement of every host, and the time that a new host needs to get its copies back.
 pub(crate) fn replacement(card: &Scorecard) -> TableCell {
     let Some(row) = card.during(&Situation::REPLACEMENT) else { return TableCell::not_measured() };
     let Some(refill_ms) = row.value(&CATCH_UP) else { return TableCell::not_measured() };
@@ -66,7 +66,7 @@ pub(crate) fn replacement(card: &Scorecard) -> TableCell {
     }
 }
 
-/// Says whether the service continues during an operation, and what it loses.
+/// Describes the service during an operation, and any lost writes.
 pub(crate) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
     let Some(share) = row.served() else { return TableCell::not_measured() };
     let served = format!("{} served", format_value(&READS_SERVED, share));

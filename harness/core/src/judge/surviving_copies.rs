@@ -101,7 +101,7 @@ fn shared_copies<'r>(case: &Case, recording: &'r Recording, facts: &Facts<'_>) -
         return Vec::new();
     }
 
-    // A restore loses what followed its backup, so both operations lose a value at the start of the step at the earliest.
+    // A restore loses the writes after its backup, so both operations lose a value at the start of the step at the earliest.
     let lost_at = |node: &str, stored_at: Duration| {
         let is_on_node = |step: &&Step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts == [node]);
         let later_steps =

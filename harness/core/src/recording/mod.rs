@@ -42,7 +42,7 @@ pub struct StuckNode {
     pub last_answer_ms: Option<u64>,
     /// The error of the final read that was abandoned, or the state of the operation.
     pub reason: String,
-    /// What the node did not complete.
+    /// The work that the node did not complete.
     #[serde(default, skip_serializing_if = "StuckCause::is_final_read")]
     pub cause: StuckCause,
 }

@@ -5,7 +5,7 @@
 //! forgets its vote, all nodes commit the same entries, and incarnation numbers are unique. Clients notice a violation
 //! late or never. The monitor detects it immediately, as two observations that contradict each other.
 //!
-//! A promise belongs to a [`Member`], so a node with a new disk has made none.
+//! A vote or an acknowledgment belongs to a [`Member`], so it does not bind a node with a new disk.
 //!
 //! | Module | Invariants |
 //! |---|---|

@@ -84,7 +84,7 @@ impl Cache {
         }
     }
 
-    /// Reads a link from Redis. If Redis has an older version than this node had before it asked, Redis has lost writes,
+    /// Reads a link from Redis. If Redis has an older version than this node had before the read, Redis has lost writes,
     /// for example in a restore. The cached version is then dropped, because it would otherwise win forever.
     pub(super) async fn read_through(&self, store: &Store, code: &str) -> Result<Entry, Unavailable> {
         let cached_version = |cache: &Cache| cache.entries().get(code).map(|cached| cached.entry.version);

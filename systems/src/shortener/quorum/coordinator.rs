@@ -191,7 +191,7 @@ impl Coordinator {
     }
 
     /// Sends a request to one replica, with this node's view.
-    pub(super) async fn ask(&self, replica_id: &Arc<str>, message: Request) -> Option<Reply> {
+    pub(super) async fn request(&self, replica_id: &Arc<str>, message: Request) -> Option<Reply> {
         let reply = self.exchange(replica_id, Envelope { message, view: self.server.view.get() }).await;
         reply.map(|reply| reply.message)
     }
@@ -240,7 +240,7 @@ impl Coordinator {
             let coordinator = self.clone();
             let peer = peer.clone();
             spawn(async move {
-                while !matches!(coordinator.ask(&peer, Request::Restarted).await, Some(Reply::Noted)) {
+                while !matches!(coordinator.request(&peer, Request::Restarted).await, Some(Reply::Noted)) {
                     tokio::time::sleep(HANDOFF_INTERVAL).await;
                 }
             });
@@ -261,7 +261,7 @@ impl Coordinator {
                     if pending_hints.is_empty() {
                         continue;
                     }
-                    let reply = coordinator.ask(&owner, Request::Store(pending_hints.clone())).await;
+                    let reply = coordinator.request(&owner, Request::Store(pending_hints.clone())).await;
                     let is_delivered = matches!(reply, Some(Reply::Stored));
                     // Deliberate bug in `quorum-sloppy-forgetful`.
                     if is_delivered || policy == HandoffPolicy::Once {

@@ -27,7 +27,7 @@ pub(super) enum Reply {
     Stored,
     /// The replica knows of the restart.
     Noted,
-    /// A page of links, sorted by code. `more` says whether another page follows.
+    /// A page of links, sorted by code. `more` is true if another page follows.
     Copied { records: Vec<Record>, more: bool },
     /// The replica's disk write failed, or its new disk has not been refilled yet.
     Failed,

@@ -94,7 +94,7 @@ impl Transfer {
         let mut last_code = None;
         loop {
             let Some(Reply::Copied { records, more }) =
-                self.coordinator.ask(source, Request::Copy(last_code.clone())).await
+                self.coordinator.request(source, Request::Copy(last_code.clone())).await
             else {
                 sleep(RETRY_DELAY).await;
                 continue;

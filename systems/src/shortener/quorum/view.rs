@@ -1,4 +1,4 @@
-//! What a node knows about the cluster: the newest member list, and the newest disk of each node.
+//! A node's knowledge of the cluster: the newest member list, and the newest disk of each node.
 //!
 //! Every request and every reply carries the view of its sender, and the receiver merges it into its own. A coordinator
 //! counts only the replies that tell it nothing new, and otherwise starts its round again. This one rule protects the writes
@@ -93,7 +93,7 @@ impl DurableView {
         self.view.lock().clone()
     }
 
-    /// Adds what `other` knows, and makes it durable.
+    /// Merges `other` into the view, and makes the result durable.
     pub(super) fn merge(&self, other: &View) -> Result<(), DiskError> {
         let mut view = self.view.lock();
         if view.lacks_list_of(other) || view.lacks_disk_of(other) {

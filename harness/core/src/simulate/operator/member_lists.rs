@@ -14,7 +14,7 @@ use tokio::time::sleep;
 
 use super::{Operation, Operator, Stage, State};
 
-/// The pause before the operator asks a node again whether it has applied the list.
+/// The pause before the operator sends the list again to a node that has not applied it.
 const RESEND_INTERVAL: Duration = Duration::from_millis(40);
 
 const REPLY_TIMEOUT: Duration = Duration::from_millis(300);

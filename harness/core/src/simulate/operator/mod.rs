@@ -1,6 +1,6 @@
 //! The operator, which performs the deploys, replacements, restores and resizes of a plan one at a time.
 //!
-//! The injector stops the processes and changes the disks. The operator tells the hosts what has happened, and decides when
+//! The injector stops the processes and changes the disks. The operator notifies the hosts, and decides when
 //! an operation is complete. [`lifecycle`](netsplit_runtime::node::lifecycle) describes this from a node's side.
 //!
 //! | Module | Purpose |

@@ -6,7 +6,7 @@ use netsplit_runtime::node::lifecycle::StartReason;
 use super::Programs;
 use crate::simulate::ProgramError;
 
-/// The environment variable that says why a program has started. An ordinary start does not set it.
+/// The environment variable with the reason for a program's start. An ordinary start does not set it.
 const START_REASON_VARIABLE: &str = "NETSPLIT_START_REASON";
 
 /// The most data in a backup, which is kept in memory.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// One disk of a node. A node with a new disk is a new member, because it has lost the promises of the old one.
+/// One disk of a node. A node with a new disk is a new member, because it has lost the votes and the data of the old one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Member {
     /// The name of the node.
@@ -30,7 +30,7 @@ impl fmt::Display for Member {
 
 /// The nodes that belong to the cluster.
 ///
-/// A resize has two lists with the same `members`. The first also has the `previous` members, and asks the nodes to move
+/// A resize has two lists with the same `members`. The first also has the `previous` members, and requires the nodes to move
 /// their data. The second follows when every node has applied the first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberList {

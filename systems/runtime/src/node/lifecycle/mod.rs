@@ -5,7 +5,7 @@
 //! | Operation | The node | It is complete when |
 //! |---|---|---|
 //! | Deploy | finishes its work from [`Lifecycle::before_stop`], exits and restarts. | the node is ready. |
-//! | Replacement, restore | starts on a new disk, and [`Lifecycle::start_reason`] says why. | the node is ready. |
+//! | Replacement, restore | starts on a new disk, and [`Lifecycle::start_reason`] has the reason. | the node is ready. |
 //! | Resize | passes each [`MemberList`] to the handler from [`Lifecycle::on_members`]. | every node has applied the lists. |
 //!
 //! A node is *ready* when it listens for clients and has finished its work from [`Lifecycle::ready_after`].

@@ -1,4 +1,4 @@
-//! The operator's side of a [`Lifecycle`]: what it tells a host, and what it can see of the host's process.
+//! The operator's side of a [`Lifecycle`]: its notices to a host, and its view of the host's process.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,10 +10,10 @@ use crate::node::process::Process;
 use crate::node::watched::WatchedValue;
 use crate::node::{Node, NodeError};
 
-/// The port on which a node receives member lists. The reply says whether the node has applied the list.
+/// The port on which a node receives member lists. The reply reports whether the node has applied the list.
 pub const OPERATOR_PORT: u16 = 17_000;
 
-/// What a host has been told. It outlives the host's processes, like a config file.
+/// The operator's notices to a host. They outlive the host's processes, like a config file.
 #[derive(Debug)]
 pub struct Host {
     /// The reason that the next process gets.
