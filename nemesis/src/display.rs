@@ -26,7 +26,8 @@ impl fmt::Display for Fault {
             Fault::Amnesia { .. } => write!(f, "the disk of {targets} is lost"),
             Fault::Replace { .. } => write!(f, "replace {targets}"),
             Fault::Restore { .. } => write!(f, "back up and later restore {targets}"),
-            Fault::Leave { .. } => write!(f, "remove {targets} from the cluster"),
+            Fault::Leave { returns_empty: false, .. } => write!(f, "remove {targets} from the cluster"),
+            Fault::Leave { .. } => write!(f, "remove {targets} from the cluster, and return with an empty disk"),
             Fault::Pause { .. } => write!(f, "pause {targets}"),
             Fault::Interleave { order, .. } => {
                 write!(f, "the threads of {targets} run in another order (number {order})")

@@ -76,7 +76,7 @@ pub const RESTORE: Nemesis = Nemesis {
 };
 
 /// Removes some nodes, and adds them again. The quorums of two lists can be disjoint only if the lists differ in several
-/// nodes.
+/// nodes. A node that keeps its data can bring back stale values, and one that returns empty reveals a missed handover.
 pub const RESIZE: Nemesis = Nemesis {
     name: "resize",
     about: "removes one or more nodes from the cluster, and later adds them again",
@@ -89,7 +89,8 @@ pub const RESIZE: Nemesis = Nemesis {
 
         let mut schedule = fault_per_episode(rng, phase, |rng| {
             let count = if rng.random() { 1 } else { rng.random_range(1..=max_count) };
-            Fault::Leave { hosts: sample_hosts(rng, &cluster.nodes, count).into_iter().map(Target::Host).collect() }
+            let hosts = sample_hosts(rng, &cluster.nodes, count).into_iter().map(Target::Host).collect();
+            Fault::Leave { hosts, returns_empty: rng.random() }
         });
         if let Some(first) = schedule.first_mut()
             && rng.random_ratio(1, 3)
@@ -150,7 +151,7 @@ mod tests {
         let on = |host: &str| vec![Target::Host(host.to_owned())];
         for (node_count, replace_ms, step_count) in [(3, 150, 1), (3, 250, 2), (4, 150, 2)] {
             let mut schedule = into_schedule([
-                (100, 100, Fault::Leave { hosts: on("n1") }),
+                (100, 100, Fault::Leave { hosts: on("n1"), returns_empty: false }),
                 (replace_ms, 10, Fault::Replace { hosts: on("n2") }),
             ]);
             drop_reckless_operations(&mut schedule, &cluster(node_count));

@@ -167,6 +167,7 @@ impl Scenario {
             quiet_phase: Vec::new(),
             length_ms,
             quiet_ms: 100,
+            retries_requests: false,
             ..base_case.plan.clone()
         };
         base_case.with_plan(plan).expect("the plan is valid")

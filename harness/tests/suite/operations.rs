@@ -10,6 +10,7 @@ use netsplit::pipeline::Trial;
 use netsplit::plan::{BadConfig, Case, Config, Plan};
 use netsplit::recording::StuckCause;
 use netsplit::registry::Registry;
+use netsplit::report::Report;
 
 pub(crate) fn on(host: &str) -> Vec<Target> {
     vec![Target::Host(host.to_owned())]
@@ -85,6 +86,7 @@ fn an_operation_that_never_completes_is_a_failure_to_recover() {
     let stuck = trial.results.stuck.iter().filter(|stuck| stuck.cause == StuckCause::Operation);
     assert_eq!(stuck.map(|stuck| &*stuck.node).collect::<Vec<_>>(), ["n1", "n2"]);
     assert_eq!(trial.results.overall, Overall::Liveness);
+    assert!(Report::new(&trial).markdown().contains("an operation never completed"));
 }
 
 #[test]
@@ -104,7 +106,13 @@ fn a_rolling_deploy_fails_no_request() {
 fn a_node_that_is_added_gets_requests_only_after_it_has_joined() {
     for system in ["quorum", "raft", "crdt", "redis-ring"] {
         let case = plan(system, "set", Vec::new()).unwrap();
-        let step = Step { id: 0, at_ms: 0, lasts_ms: 3000, mid_sync: false, fault: Fault::Leave { hosts: on("n3") } };
+        let step = Step {
+            id: 0,
+            at_ms: 0,
+            lasts_ms: 3000,
+            mid_sync: false,
+            fault: Fault::Leave { hosts: on("n3"), returns_empty: false },
+        };
         let trial = Trial::run(case.with_plan(Plan { schedule: vec![step], ..case.plan.clone() }).unwrap()).unwrap();
         assert_eq!(trial.results.overall, Overall::Valid, "{system}");
 
@@ -116,9 +124,20 @@ fn a_node_that_is_added_gets_requests_only_after_it_has_joined() {
 
 #[test]
 fn a_cluster_shrinks_to_one_node_and_grows_again() {
-    for (system, workload) in [("quorum", "set"), ("raft", "set"), ("crdt", "set"), ("ping-pong", "ping")] {
-        for leaving in [["n1", "n2"], ["n2", "n3"]] {
-            let trial = run(system, workload, vec![(1500, 2500, Fault::Leave { hosts: leaving.map(on).concat() })]);
+    for (system, workload) in [
+        ("quorum", "set"),
+        ("raft", "set"),
+        ("crdt", "set"),
+        ("ping-pong", "ping"),
+        ("redis-ring", "counter"),
+        ("redis-cache", "counter"),
+    ] {
+        for (leaving, returns_empty) in [(["n1", "n2"], false), (["n1", "n2"], true), (["n2", "n3"], true)] {
+            let trial = run(
+                system,
+                workload,
+                vec![(1500, 2500, Fault::Leave { hosts: leaving.map(on).concat(), returns_empty })],
+            );
             assert_eq!(trial.results.overall, Overall::Valid, "{system} without {leaving:?}");
             assert_eq!(trial.recording.impacts[&0].counts["changes of the members"], 2);
         }
@@ -128,7 +147,8 @@ fn a_cluster_shrinks_to_one_node_and_grows_again() {
 #[test]
 fn only_a_design_that_claims_resizes_is_resized() {
     for system in ["quorum:r=1", "quorum:r=2:w=2", "quorum:regions=2-1", "redis-failover"] {
-        let error = plan(system, "set", vec![(1000, 1000, Fault::Leave { hosts: on("n3") })]).unwrap_err();
+        let error = plan(system, "set", vec![(1000, 1000, Fault::Leave { hosts: on("n3"), returns_empty: false })])
+            .unwrap_err();
         assert!(error.to_string().contains("cannot be resized"), "{system}: {error}");
     }
 }
@@ -162,4 +182,15 @@ fn an_empty_primary_that_returns_before_a_failover_erases_its_replicas() {
     };
     assert_eq!(replace_primary(50), (Overall::Invalid, 2));
     assert_eq!(replace_primary(4000).1, 0);
+}
+
+#[test]
+fn the_clicks_of_a_cache_that_has_left_survive_a_power_loss_of_the_members() {
+    for system in ["redis-ring", "redis-cache"] {
+        let leave = Fault::Leave { hosts: on("n3"), returns_empty: true };
+        let power_loss = Fault::PowerLoss { hosts: [on("n1"), on("n2")].concat(), torn_permille: 0 };
+        let trial = run(system, "counter", vec![(2000, 1500, leave), (4500, 100, power_loss)]);
+        assert_eq!(trial.results.overall, Overall::Valid, "{system}");
+        assert!(trial.recording.impacts[&0].counts["bytes lost"] > 0);
+    }
 }

@@ -15,7 +15,7 @@ macro_rules! hosts_of {
             | Fault::Amnesia { hosts }
             | Fault::Replace { hosts }
             | Fault::Restore { hosts }
-            | Fault::Leave { hosts }
+            | Fault::Leave { hosts, .. }
             | Fault::Pause { hosts }
             | Fault::Interleave { hosts, .. }
             | Fault::Skew { hosts, .. }

@@ -146,6 +146,14 @@ impl<M: Machines> Injector<M> {
         self.state.faults.contains_key(&step.id)
     }
 
+    /// Kills the processes on `hosts`, and erases their disks. They restart when `step` is healed.
+    pub fn erase_disks(&mut self, sim: &mut Sim<'_>, step: &Step, hosts: &[String]) {
+        for host in hosts {
+            self.take_down(sim, step.id, host.clone());
+            self.impacts.add_count(step.id, "bytes lost", self.machines.forgot(host));
+        }
+    }
+
     /// Kills the processes of a `restore` step, and gives their hosts the copied disks.
     fn restore_disks(&mut self, sim: &mut Sim<'_>, step: &Step) {
         for host in self.resolved_targets(step) {

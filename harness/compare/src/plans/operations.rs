@@ -38,7 +38,9 @@ fn faults(case: &Case, operation: Operation) -> Vec<Fault> {
     match operation {
         Operation::Replace => each(case.fallible_hosts()).map(|hosts| Fault::Replace { hosts }).collect(),
         Operation::Deploy => each(case.client_facing_nodes()).map(Fault::graceful_stop).collect(),
-        Operation::Resize => each(case.nodes.clone()).rev().take(1).map(|hosts| Fault::Leave { hosts }).collect(),
+        Operation::Resize => {
+            each(case.nodes.clone()).rev().take(1).map(|hosts| Fault::Leave { hosts, returns_empty: true }).collect()
+        }
         Operation::Restore => each(case.fallible_hosts()).map(|hosts| Fault::Restore { hosts }).collect(),
     }
 }

@@ -42,22 +42,23 @@ pub(super) fn placements(case: &Case, family: Family) -> Vec<Fault> {
     match family {
         Family::Replace => each_host.map(|hosts| Fault::Replace { hosts }).collect(),
         Family::Restore => each_host.map(|hosts| Fault::Restore { hosts }).collect(),
-        Family::Resize => leaving_sets(&case.nodes).into_iter().map(|hosts| Fault::Leave { hosts }).collect(),
+        Family::Resize => resizes(&case.nodes),
         _ => each_host.map(Fault::graceful_stop).collect(),
     }
 }
 
-/// Each node leaves alone, and each node stays alone. Only the second kind of list has quorums that miss those of the old list.
-fn leaving_sets(nodes: &[String]) -> Vec<Vec<Target>> {
-    let all_except = |node: &String| nodes.iter().filter(|other| *other != node).cloned().map(Target::Host).collect();
-    let mut sets = Vec::new();
-    if nodes.len() > 1 {
-        sets.extend(nodes.iter().map(|node| vec![Target::Host(node.clone())]));
+/// Each node leaves alone, and returns with its old data. Each node also stays alone, and the rest return empty. Only the second
+/// kind of list has quorums that miss those of the old list.
+fn resizes(nodes: &[String]) -> Vec<Fault> {
+    let leaves_alone = |node: &String| Fault::Leave { hosts: vec![Target::Host(node.clone())], returns_empty: false };
+    let stays_alone = |node: &String| Fault::Leave {
+        hosts: nodes.iter().filter(|other| *other != node).cloned().map(Target::Host).collect(),
+        returns_empty: true,
+    };
+    if nodes.len() < 2 {
+        return Vec::new();
     }
-    if nodes.len() > 2 {
-        sets.extend(nodes.iter().map(all_except));
-    }
-    sets
+    nodes.iter().map(leaves_alone).chain(nodes.iter().map(stays_alone)).collect()
 }
 
 impl Pairs {

@@ -76,7 +76,13 @@ pub(super) fn apply_due_faults(
             }
             Transition::Apply => injector.begin(sim, step),
             Transition::Heal => {
-                operator.end(step, injector.resolved_targets(step), history_writer, now);
+                let hosts = injector.resolved_targets(step);
+                if let Fault::Leave { returns_empty, .. } = step.fault {
+                    let erased_hosts = operator.add_nodes(step, hosts, returns_empty, history_writer, now);
+                    injector.erase_disks(sim, step, &erased_hosts);
+                } else {
+                    operator.end(step, hosts, history_writer, now);
+                }
                 injector.heal(sim, step);
             }
             Transition::End => {

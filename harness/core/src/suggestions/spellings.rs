@@ -78,6 +78,8 @@ pub(super) const SYNONYMS: &[(&[&str], &[&str])] = &[
     (&["stop", "freeze", "suspend", "sigstop"], &["pause"]),
     (&["cut", "split", "netsplit", "splitbrain"], &["partition", "cut"]),
     (&["drift", "clockdrift"], &["skew"]),
+    (&["deploy", "redeploy", "rollout"], &["rolling-deploy"]),
+    (&["backup", "snapshot"], &["restore"]),
     // Campaign files and known issues.
     (&["concurrency"], &["clients"]),
     (&["issue", "issues", "knownissue"], &["finding"]),

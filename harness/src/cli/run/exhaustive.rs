@@ -143,16 +143,20 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
     print_rows(&assessment_text::rows(&assessment));
     print_info("");
 
-    let mut count = format!("{} of one fault", format_count(placements.len(), "placement"));
+    let mut counts = vec![(placements, format!("{} of one fault", format_count(placements.len(), "placement")))];
     if !pairs.is_empty() {
-        count = format!("{count} and {} of an operation with a fault", format_count(pairs.len(), "pair"));
+        counts.push((&pairs, format!("{} of an operation with a fault", format_count(pairs.len(), "pair"))));
     }
-    let failed_count = placements.iter().chain(&pairs).filter(|run| run.verdict == verdict).count();
+    let totals: Vec<&str> = counts.iter().map(|(_, total)| total.as_str()).collect();
+    let failures: Vec<String> = counts
+        .iter()
+        .map(|(runs, total)| format!("{} of {total}", runs.iter().filter(|run| run.verdict == verdict).count()))
+        .collect();
     let label = || assessment_text::verdict(&assessment, verdict);
     let sentence = match verdict {
-        Overall::Valid => format!("valid: no violation in {count}"),
+        Overall::Valid => format!("valid: no violation in {}", totals.join(" and ")),
         _ if without_fault.verdict == verdict => format!("{} (even without a fault)", label()),
-        _ => format!("{} (in {failed_count} of {count})", label()),
+        _ => format!("{} (in {})", label(), failures.join(" and ")),
     };
     output::print_verdict(verdict, &sentence);
 

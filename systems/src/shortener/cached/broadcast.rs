@@ -9,7 +9,7 @@ use netsplit_runtime::causes;
 use super::cache::{Cache, Entry};
 use super::redirect_counter::RedirectCounter;
 use super::store::Store;
-use super::{REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
+use super::{REQUEST_TIMEOUT, Reply, Request, Write, inherit_redirects, watch_peers};
 use crate::net::http;
 use crate::net::peers::Peers;
 use crate::node::{Node, NodeFuture, spawn};
@@ -130,9 +130,12 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
             policy,
         };
         watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
-        // A node that joins has missed the broadcasts.
-        let cache = links.cache.clone();
-        node.lifecycle.on_members(async move |_| cache.mark_all_stale());
+        let member = links.clone();
+        node.lifecycle.on_members(async move |list| {
+            // A node that joins has missed the broadcasts.
+            member.cache.mark_all_stale();
+            inherit_redirects(&member.node, list, &member.peers, &member.redirect_counter).await;
+        });
         let server_links = links.clone();
         spawn_peer_server(node.clone(), async move |_, request| server_links.handle_request(request));
         http::serve(&node.net, api::router(links)).await

@@ -27,7 +27,9 @@ use super::link_write::Write;
 use super::{Unavailable, WriteResult};
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
+use crate::node::lifecycle::MemberList;
 use crate::node::{Node, spawn};
+use crate::operations::RETRY_DELAY;
 use cache::{Cache, Entry};
 use redirect_counter::{ListLengths, RedirectCounter, Segment};
 
@@ -114,6 +116,27 @@ fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, redirect_counter: &Re
     }
 }
 
+/// Takes over the redirects of the nodes that have left. The second list of a resize arrives after they have stopped counting.
+async fn inherit_redirects(
+    node: &Node,
+    list: &MemberList,
+    peers: &Peers<Request, Reply>,
+    redirect_counter: &RedirectCounter,
+) {
+    if list.number == 0 || list.previous.is_some() || !list.members.contains(&node.id) {
+        return;
+    }
+
+    for peer in node.peers.iter().filter(|peer| !list.members.contains(*peer)) {
+        while pull_redirects(peers, peer, redirect_counter).await.is_err() {
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    }
+    while redirect_counter.inherit().await.is_err() {
+        tokio::time::sleep(RETRY_DELAY).await;
+    }
+}
+
 /// Fetches redirects from a peer until the peer has no more to send.
 async fn pull_redirects(
     peers: &Peers<Request, Reply>,
@@ -128,11 +151,5 @@ async fn pull_redirects(
             Reply::Redirects(segments) if !segments.is_empty() => redirect_counter.merge(segments),
             _ => return Ok(()),
         }
-    }
-}
-
-impl RedirectCounter {
-    async fn count(&self, code: &str) -> Result<(), Unavailable> {
-        self.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))
     }
 }

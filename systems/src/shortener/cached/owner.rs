@@ -13,7 +13,7 @@ use super::broadcast::REDIS_CACHE;
 use super::cache::Cache;
 use super::redirect_counter::RedirectCounter;
 use super::store::Store;
-use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
+use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, inherit_redirects, watch_peers};
 use crate::hash_ring::HashRing;
 use crate::net::http;
 use crate::net::peers::Peers;
@@ -128,7 +128,11 @@ fn start(node: Node, config: VariantConfig) -> NodeFuture {
         };
         watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
         let member = links.clone();
-        node.lifecycle.on_members(async move |list| member.follow_members(list));
+        let own_node = node.clone();
+        node.lifecycle.on_members(async move |list| {
+            member.follow_members(list);
+            inherit_redirects(&own_node, list, &member.peers, &member.redirect_counter).await;
+        });
         let owner = links.clone();
         spawn_peer_server(node.clone(), async move |_, request| owner.handle_request(request).await);
         http::serve(&node.net, api::router(links)).await

@@ -2,16 +2,20 @@
 //! Nodes fetch the missing parts of each other's lists, so every node counts each redirect once.
 //!
 //! A redirect is synced to disk before the response is sent. An incarnation that crashes may have shared redirects that
-//! it had not synced yet. The next incarnation therefore starts a new list under a new name.
+//! it had not synced yet. The next incarnation therefore starts a new list under a new name. A node keeps the lists of its peers
+//! only in memory, until it inherits them in a resize.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::net::call::Unavailable;
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
+use crate::node::lifecycle::Lifecycle;
+use crate::operations::require_membership;
 use crate::sync::Mutex;
 
 /// The maximum number of redirects in one reply.
@@ -40,6 +44,8 @@ enum Record {
     Incarnation(Arc<str>),
     /// The current incarnation served a redirect for this link.
     Followed(Arc<str>),
+    /// The node has taken over these redirects, because their origin may leave.
+    Inherited(Segment),
 }
 
 /// The redirects that a node knows about. Clones share the same state.
@@ -47,6 +53,7 @@ enum Record {
 pub(super) struct RedirectCounter {
     incarnation: Arc<str>,
     journal: Journal<Record>,
+    lifecycle: Lifecycle,
     lists: Arc<Mutex<RedirectLists>>,
 }
 
@@ -54,6 +61,8 @@ pub(super) struct RedirectCounter {
 struct RedirectLists {
     codes_by_incarnation: BTreeMap<Arc<str>, Vec<Arc<str>>>,
     counts_by_code: BTreeMap<Arc<str>, u64>,
+    /// The number of entries in the journal, for the lists of other incarnations.
+    stored_lengths: ListLengths,
 }
 
 impl RedirectCounter {
@@ -66,19 +75,31 @@ impl RedirectCounter {
             match record {
                 Record::Incarnation(name) => incarnation = name,
                 Record::Followed(code) => lists.append(&incarnation, code),
+                Record::Inherited(segment) => lists.merge(segment),
             }
         }
+        lists.stored_lengths = lists.lengths();
         let previous_incarnation_number: u64 =
             incarnation.rsplit('/').next().and_then(|number_text| number_text.parse().ok()).unwrap_or(0);
         let incarnation_number = node.next_incarnation(previous_incarnation_number);
         let incarnation: Arc<str> = format!("{}/{incarnation_number}", node.id).into();
         journal.write(&Record::Incarnation(incarnation.clone())).await?;
         node.board.begin_incarnation(&node.id, "redirects", incarnation_number);
-        Ok(RedirectCounter { incarnation, journal, lists: Arc::new(Mutex::new(lists)) })
+        Ok(RedirectCounter {
+            incarnation,
+            journal,
+            lifecycle: node.lifecycle.clone(),
+            lists: Arc::new(Mutex::new(lists)),
+        })
     }
 
-    /// Counts a redirect that this node served. The count is durable when this method returns.
-    pub(super) async fn record_redirect(&self, code: &str) -> Result<(), DiskError> {
+    /// Counts a redirect that this node serves. The count is durable when this method returns.
+    pub(super) async fn count(&self, code: &str) -> Result<(), Unavailable> {
+        require_membership(&self.lifecycle)?;
+        self.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))
+    }
+
+    async fn record_redirect(&self, code: &str) -> Result<(), DiskError> {
         let code: Arc<str> = code.into();
         // Append to the journal first, so that the order on disk matches the order in the list.
         self.journal.append(&Record::Followed(code.clone()))?;
@@ -98,12 +119,21 @@ impl RedirectCounter {
 
     /// Returns the length of each incarnation's list on this node.
     pub(super) fn list_lengths(&self) -> ListLengths {
-        self.lists
-            .lock()
-            .codes_by_incarnation
-            .iter()
-            .map(|(incarnation, list)| (incarnation.clone(), list.len()))
-            .collect()
+        self.lists.lock().lengths()
+    }
+
+    /// Makes the redirects that this node has fetched from its peers durable.
+    pub(super) async fn inherit(&self) -> Result<(), DiskError> {
+        let mut lengths = self.lists.lock().stored_lengths.clone();
+        lengths.insert(self.incarnation.clone(), usize::MAX);
+
+        while let Some(segment) = self.segments_missing_from(&lengths).into_iter().next() {
+            lengths.insert(segment.incarnation.clone(), segment.after + segment.followed.len());
+            self.journal.append(&Record::Inherited(segment))?;
+        }
+        self.journal.sync().await?;
+        self.lists.lock().stored_lengths = lengths;
+        Ok(())
     }
 
     /// Returns up to [`MAX_BATCH_SIZE`] redirects that a peer is missing, given the lengths of the peer's lists.
@@ -130,17 +160,25 @@ impl RedirectCounter {
     /// Merges segments from another node. Redirects that this node already has are ignored.
     pub(super) fn merge(&self, segments: Vec<Segment>) {
         let mut lists = self.lists.lock();
-        for Segment { incarnation, after, followed } in segments {
-            let local_len = lists.codes_by_incarnation.get(&incarnation).map_or(0, Vec::len);
-            let Some(overlap_len) = local_len.checked_sub(after) else { continue };
-            for code in followed.into_iter().skip(overlap_len) {
-                lists.append(&incarnation, code);
-            }
+        for segment in segments {
+            lists.merge(segment);
         }
     }
 }
 
 impl RedirectLists {
+    fn lengths(&self) -> ListLengths {
+        self.codes_by_incarnation.iter().map(|(incarnation, list)| (incarnation.clone(), list.len())).collect()
+    }
+
+    fn merge(&mut self, Segment { incarnation, after, followed }: Segment) {
+        let local_len = self.codes_by_incarnation.get(&incarnation).map_or(0, Vec::len);
+        let Some(overlap_len) = local_len.checked_sub(after) else { return };
+        for code in followed.into_iter().skip(overlap_len) {
+            self.append(&incarnation, code);
+        }
+    }
+
     fn append(&mut self, incarnation: &Arc<str>, code: Arc<str>) {
         *self.counts_by_code.entry(code.clone()).or_default() += 1;
         self.codes_by_incarnation.entry(incarnation.clone()).or_default().push(code);

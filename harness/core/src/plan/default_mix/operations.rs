@@ -1,21 +1,21 @@
 //! Adds the operations that a design claims to its default seeds and campaigns.
 
+use std::iter::repeat_n;
+
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::operations::{REPLACE, RESIZE, RESTORE, ROLLING_DEPLOY};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
-use rand::RngExt;
-use rand::seq::IndexedRandom;
+use rand::seq::SliceRandom;
 
 use super::nemeses::tolerates_all;
 use crate::registry::Registry;
 
-/// Each operation with its weight. A restore takes the same path as a replacement in most designs, and a deploy is a mild
-/// crash.
-const WEIGHTED_OPERATIONS: [(Nemesis, u32); 4] = [(REPLACE, 4), (RESIZE, 4), (RESTORE, 1), (ROLLING_DEPLOY, 1)];
+/// Each operation with its number of seeds in a round. A deploy is only a mild crash.
+const WEIGHTED_OPERATIONS: [(Nemesis, usize); 4] = [(REPLACE, 3), (RESIZE, 4), (RESTORE, 2), (ROLLING_DEPLOY, 1)];
 
-/// The share of the seeds that have an operation.
-const OPERATION_PERCENT: u32 = 40;
+/// The number of consecutive seeds over which the operations are shuffled. Independent choices can omit one for long.
+const ROUND_SEEDS: u64 = 20;
 
 /// Returns the operations that a claim of `system` names. Tolerating crashes implies deploys, but they are worth a run only
 /// for a design that takes part in operations.
@@ -35,17 +35,13 @@ pub(super) fn choose_operation(
     seed: u64,
     nemeses: &str,
 ) -> Option<&'static Nemesis> {
-    let rng = &mut labeled_rng(seed, "default operation");
-    if !rng.random_ratio(OPERATION_PERCENT, 100) {
-        return None;
-    }
+    let mut round: Vec<Option<&'static Nemesis>> =
+        WEIGHTED_OPERATIONS.iter().flat_map(|(nemesis, count)| repeat_n(Some(nemesis), *count)).collect();
+    round.resize(usize::try_from(ROUND_SEEDS).ok()?, None);
+    round.shuffle(&mut labeled_rng(seed / ROUND_SEEDS, "default operations"));
+    let operation = round[usize::try_from(seed % ROUND_SEEDS).ok()?]?;
 
     let others = registry.parse_nemesis_list(nemeses).ok()?;
-    let claimed = claimed_operations(system);
-    let is_allowed = |(operation, _): &&(Nemesis, u32)| {
-        claimed.iter().any(|nemesis| nemesis.name == operation.name)
-            && tolerates_all(system, &[], others.iter().copied().chain([operation]))
-    };
-    let allowed: Vec<_> = WEIGHTED_OPERATIONS.iter().filter(is_allowed).collect();
-    allowed.choose_weighted(rng, |(_, weight)| *weight).ok().map(|(nemesis, _)| nemesis)
+    let is_claimed = claimed_operations(system).iter().any(|nemesis| nemesis.name == operation.name);
+    (is_claimed && tolerates_all(system, &[], others.into_iter().chain([operation]))).then_some(operation)
 }

@@ -236,6 +236,11 @@ impl<'a> ReportContext<'a> {
         if self.has_violation() && is_same_claim { present_families } else { self.case.families() }
     }
 
+    /// Returns whether the operator was still waiting for a node at the end of the run.
+    pub(crate) fn has_stuck_operation(&self) -> bool {
+        self.results.stuck.iter().any(|stuck| !stuck.cause.is_final_read())
+    }
+
     /// Returns whether the system makes no guarantee under the run's fault families.
     pub fn is_outside_guarantees(&self) -> bool {
         !self.assessment().uncovered_faults.is_empty()

@@ -12,6 +12,12 @@ pub(crate) fn for_run(context: &ReportContext<'_>) -> Guarantee {
     if let Some(guarantee) = context.counterexample().and_then(|(checker, _)| context.assessment().guarantee(checker)) {
         return guarantee.clone();
     }
+    if context.results.overall == Overall::Liveness && context.has_stuck_operation() {
+        return Guarantee::new(
+            "recovery",
+            "Every deploy, replacement, restore and resize completes after all faults have ended",
+        );
+    }
     if context.results.overall == Overall::Liveness {
         return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
     }

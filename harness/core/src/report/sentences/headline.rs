@@ -30,6 +30,7 @@ pub(crate) fn heading(context: &ReportContext<'_>) -> String {
     let outcome = match (results.overall, context.counterexample()) {
         (Overall::Invalid, Some((_, evidence))) => return anomaly::title(context, evidence),
         (Overall::Invalid, None) => "violation".to_owned(),
+        (Overall::Liveness, _) if context.has_stuck_operation() => "an operation never completed".to_owned(),
         (Overall::Liveness, _) => {
             format!("{} failed to recover", format_count(results.stuck.len(), "node"))
         }
@@ -125,6 +126,10 @@ pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
             Some((_, evidence)) => anomaly::description(context, evidence),
             None => "A guarantee was violated".to_owned(),
         },
+        Overall::Liveness if context.has_stuck_operation() => {
+            let recovery_timeout = format_duration(context.case.recovery_wait(results.simulated));
+            format!("An operation did not complete within {recovery_timeout} after all faults were healed")
+        }
         Overall::Liveness => {
             let stuck_nodes = format_count(results.stuck.len(), "node");
             if results.effects.is_empty() {

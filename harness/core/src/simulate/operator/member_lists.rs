@@ -5,14 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use netsplit_nemesis::Step;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::rpc::RpcClient;
 use netsplit_runtime::node::lifecycle::MemberList;
 use netsplit_runtime::node::lifecycle::operated::OPERATOR_PORT;
 use tokio::time::sleep;
 
-use super::{Operation, Operator, Stage, State};
+use super::{ADDITION, Operation, Operator, Stage, State};
 
 /// The pause before the operator sends the list again to a node that has not applied it.
 const RESEND_INTERVAL: Duration = Duration::from_millis(40);
@@ -28,17 +27,23 @@ pub(super) fn without(members: &BTreeSet<Arc<str>>, leaving: &[String]) -> BTree
 
 impl State {
     /// Starts the resize that removes or adds `hosts`, unless the cluster already has these `members`.
-    pub(super) fn begin_resize(&mut self, step: &Step, hosts: Vec<String>, mut members: BTreeSet<Arc<str>>) {
+    pub(super) fn begin_resize(&mut self, step_id: u32, hosts: Vec<String>, mut members: BTreeSet<Arc<str>>) {
         members.retain(|member| self.rust_nodes.contains(&**member));
         if members == self.list.members {
             return;
         }
 
-        let name = if members.len() < self.list.members.len() { "removal" } else { "addition" };
+        let name = if members.len() < self.list.members.len() { "removal" } else { ADDITION };
         let previous = std::mem::take(&mut self.list.members);
         self.list = MemberList { number: self.list.number + 1, members, previous: Some(previous) };
-        self.impacts.update(step.id, |impact| *impact.counts.entry("changes of the members").or_default() += 1);
-        self.current = Some(Operation { step_id: step.id, name, hosts, stage: self.new_list_stage() });
+        self.impacts.update(step_id, |impact| *impact.counts.entry("changes of the members").or_default() += 1);
+        self.current = Some(Operation { step_id, name, hosts, stage: self.new_list_stage() });
+    }
+
+    pub(super) fn begin_addition(&mut self, step_id: u32, hosts: Vec<String>) {
+        let mut members = self.list.members.clone();
+        members.extend(hosts.iter().map(|host| host.as_str().into()));
+        self.begin_resize(step_id, hosts, members);
     }
 
     fn new_list_stage(&self) -> Stage {

@@ -31,6 +31,9 @@ use crate::plan::to_millis;
 use crate::recording::{Exit, StuckCause, StuckNode};
 pub(super) use stops::GracefulStops;
 
+/// The name of the operation in which nodes join. An empty host joins only after it has started.
+const ADDITION: &str = "addition";
+
 /// A shared handle to the operator of a run. The default has no hosts, and is always idle.
 #[derive(Clone, Default)]
 pub(super) struct Operator(Rc<RefCell<State>>);
@@ -133,7 +136,7 @@ impl Operator {
             Fault::Restore { .. } => ("restore", Stage::BackedUp),
             Fault::Leave { .. } => {
                 let members = member_lists::without(&state.list.members, &hosts);
-                return state.begin_resize(step, hosts, members);
+                return state.begin_resize(step.id, hosts, members);
             }
             _ => return,
         };
@@ -143,12 +146,6 @@ impl Operator {
     /// Continues the operation of `step` at the end of the step. Call this before its hosts restart.
     pub(super) fn end(&self, step: &Step, hosts: Vec<String>, history: &SharedHistory, now: Duration) {
         let state = &mut *self.0.borrow_mut();
-        if matches!(step.fault, Fault::Leave { .. }) {
-            let mut members = state.list.members.clone();
-            members.extend(hosts.iter().map(|host| host.as_str().into()));
-            return state.begin_resize(step, hosts, members);
-        }
-
         let Some(operation) = state.current.as_mut().filter(|operation| operation.step_id == step.id) else { return };
         for host in &hosts {
             *state.restarts.entry(host.clone()).or_default() += 1;
@@ -164,6 +161,33 @@ impl Operator {
             }
             Stage::Starting { .. } | Stage::Resizing { .. } => unreachable!("a step ends once"),
         }
+    }
+
+    /// Lets the `hosts` of a `leave` step join again. Returns those that must first restart with an empty disk.
+    pub(super) fn add_nodes(
+        &self,
+        step: &Step,
+        mut hosts: Vec<String>,
+        returns_empty: bool,
+        history: &SharedHistory,
+        now: Duration,
+    ) -> Vec<String> {
+        let state = &mut *self.0.borrow_mut();
+        // Another step can have added a node already.
+        hosts.retain(|host| !state.list.members.contains(host.as_str()));
+        if !returns_empty || hosts.is_empty() {
+            state.begin_addition(step.id, hosts);
+            return Vec::new();
+        }
+
+        record_exits(history, now, &hosts, "it had left, and made way for an empty host");
+        state.announce_new_disks(&hosts, StartReason::Replacement);
+        for host in &hosts {
+            *state.restarts.entry(host.clone()).or_default() += 1;
+        }
+        let stage = Stage::Starting { unready: hosts.clone() };
+        state.current = Some(Operation { step_id: step.id, name: ADDITION, hosts: hosts.clone(), stage });
+        hosts
     }
 
     /// Looks at the hosts, and completes the operation if they have done their part. Call this between any two steps.
@@ -196,10 +220,12 @@ impl Operator {
             Stage::Resizing { unapplied } => unapplied.is_empty() && state.list.previous.is_none(),
         };
 
-        if is_complete {
-            state.impacts.update(operation.step_id, |impact| impact.completed_ms = Some(to_millis(now)));
-            state.hosts.values_mut().for_each(|host| host.start_reason = StartReason::Ordinary);
-            state.current = None;
+        let Some(Operation { step_id, name, hosts, stage }) = state.current.take_if(|_| is_complete) else { return };
+        state.hosts.values_mut().for_each(|host| host.start_reason = StartReason::Ordinary);
+        if name == ADDITION && matches!(stage, Stage::Starting { .. }) {
+            state.begin_addition(step_id, hosts);
+        } else {
+            state.impacts.update(step_id, |impact| impact.completed_ms = Some(to_millis(now)));
         }
     }
 
