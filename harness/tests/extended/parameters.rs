@@ -49,7 +49,7 @@ fn a_variant_keeps_the_guarantee_that_follows_from_its_parameters() {
 fn a_lease_tolerates_every_standard_fault_except_clock_skew() {
     let registry = Registry::builtin();
     let lease = registry.system("raft:reads=lease").unwrap();
-    let standard_faults = registry.system("raft").unwrap().claims[0].under.iter().copied();
+    let standard_faults = netsplit_runtime::system::BASELINE_FAULTS.iter().copied();
     let unclaimed: Vec<&str> = standard_faults.filter(|family| lease.claim_under(&[family]).is_none()).collect();
     assert_eq!(unclaimed, ["skew"]);
 }

@@ -52,7 +52,7 @@ fn a_cause_blames_the_operation_and_the_delay_that_mattered() {
             "and its disk was slow",
         ),
         (
-            "crdt --model linearizable --workload lifecycle --nemesis crash --seed 7720 --duration 5s",
+            "crdt --model linearizable --workload lifecycle --nemesis crash --seed 7722 --duration 5s",
             "delete #2 consulted",
         ),
         ("crdt-resurrects --workload lifecycle --seed 7170 --duration 10s", "Cause Delete #"),

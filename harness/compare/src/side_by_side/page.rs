@@ -68,7 +68,7 @@ pub fn render_html(
     let overview = overview::with_examples(cards, anomalies);
     let facts = html! {
         (overview.render_adaptive_html())
-        ul #trade-offs { @for sentence in remarks::remarks(cards) { li { (render_inline_code(&sentence)) } } }
+        ul #trade-offs { @for sentence in remarks::all_remarks(cards) { li { (render_inline_code(&sentence)) } } }
     };
 
     // The ping counter has other requests, so its plots could not be compared with the rest.

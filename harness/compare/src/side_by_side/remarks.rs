@@ -18,11 +18,17 @@ const LATENCY_LIMIT: &str = "Latencies count network and disk time, and exclude 
 /// Returns the sentences below the table.
 pub fn remarks(cards: &[Scorecard]) -> Vec<String> {
     let mut sentences: Vec<String> = cards.iter().filter(|card| is_aside(card, cards)).map(describe_counter).collect();
-    if has_setting(cards, "versions", "counter") && !has_setting(cards, "versions", "timestamp") {
-        sentences.push(CASSANDRA.to_owned());
-    }
     if cards.iter().any(|card| card.is_real) {
         sentences.push(LATENCY_LIMIT.to_owned());
+    }
+    sentences
+}
+
+/// Like [`remarks`], with the advice for which the first screen has no room.
+pub(super) fn all_remarks(cards: &[Scorecard]) -> Vec<String> {
+    let mut sentences = remarks(cards);
+    if has_setting(cards, "versions", "counter") && !has_setting(cards, "versions", "timestamp") {
+        sentences.push(CASSANDRA.to_owned());
     }
     sentences
 }

@@ -96,9 +96,10 @@ impl Profile {
     }
 
     /// Returns the weakest guarantee that was refuted, or else the weakest that the workload was checked for under the
-    /// faults of the comparison. A system can claim less under some faults, such as those that only the search injects.
+    /// faults of the comparison. A system can claim less under some faults, such as the operations and the search.
     pub(crate) fn claim(&self) -> Option<&CheckedClaim> {
-        let main_runs = self.observations.iter().filter(|run| !matches!(run.run.scenario, Scenario::Placement(_)));
+        let is_main = |scenario: &Scenario| !matches!(scenario, Scenario::Placement(_)) && !scenario.is_operation();
+        let main_runs = self.observations.iter().filter(|run| is_main(&run.run.scenario));
         let mut main_claims = main_runs.filter_map(|observation| observation.claim.as_ref());
         let refuting_runs = self.observations.iter().filter(|run| run.anomalies.iter().any(Anomaly::refutes_claim));
         match refuting_runs.filter_map(|observation| observation.claim.as_ref()).max_by_key(|claim| claim.level) {

@@ -55,7 +55,7 @@ pub(crate) fn is_stuck(row: &SituationRow) -> bool {
 pub(crate) fn replacement(card: &Scorecard) -> TableCell {
     let Some(row) = card.during(&Situation::REPLACEMENT) else { return TableCell::not_measured() };
     let Some(refill_ms) = row.value(&CATCH_UP) else { return TableCell::not_measured() };
-    let refill = format!("{} refill", format_tenths(refill_ms));
+    let refill = format!("refill {}", format_tenths(refill_ms));
 
     match OperationLoss::of(card, row) {
         _ if is_stuck(row) => TableCell::new("never completes", true),

@@ -38,6 +38,7 @@ fn count_served(case: &Case, failed: usize) -> [usize; 2] {
         start_ms: 250,
         length_ms: 1400,
         quiet_ms: 0,
+        retries_requests: false,
         schedule: has_fault.then_some(step).into_iter().collect(),
         scripts: nodes(false).map(requests).collect(),
         finale: Vec::new(),
