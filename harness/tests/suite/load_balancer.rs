@@ -17,7 +17,7 @@ fn outcome(attempt: &Operation<'_>) -> Kind {
 /// Returns the attempts of each request of the main phase.
 fn requests(trial: &Trial) -> Vec<Vec<Operation<'_>>> {
     let mut requests: BTreeMap<u64, Vec<Operation<'_>>> = BTreeMap::new();
-    for attempt in trial.recording.history.operations().unwrap() {
+    for attempt in trial.recording.history.operations().expect("the events pair up") {
         let invocation = attempt.invocation();
         if trial.case.main_phase().contains(&invocation.time) {
             let first = trial.recording.retries.get(&invocation.index).unwrap_or(&invocation.index);

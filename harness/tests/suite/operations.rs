@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit::checker::Kind;
+use netsplit::checker::{Kind, Operation};
 use netsplit::judge::Overall;
 use netsplit::nemesis::{CutKind, Fault, Step, Target};
 use netsplit::pipeline::Trial;
@@ -163,7 +163,7 @@ fn the_caches_agree_with_a_restored_redis() {
         let backup_at = Duration::from_millis(trial.case.start_ms + 1000);
         let operations = trial.recording.history.operations().unwrap();
         let lost_writes = operations.iter().filter(|write| write.f() == "write" && write.invocation().time > backup_at);
-        let lost_urls: BTreeSet<_> = lost_writes.map(|write| write.argument()).collect();
+        let lost_urls: BTreeSet<_> = lost_writes.map(Operation::argument).collect();
         let mut final_reads =
             operations.iter().filter(|read| read.invocation().time >= trial.case.settled_at()).peekable();
 

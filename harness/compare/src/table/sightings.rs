@@ -45,8 +45,9 @@ impl Cause {
     pub(crate) fn of_situation(situation: &Situation) -> Cause {
         match situation {
             Situation::Healthy => Cause::NoFault,
-            Situation::NodeLoss | Situation::TwoNodeLoss => Cause::HostLoss,
-            Situation::Operation(Operation::Replace | Operation::Restore) => Cause::HostLoss,
+            Situation::NodeLoss
+            | Situation::TwoNodeLoss
+            | Situation::Operation(Operation::Replace | Operation::Restore) => Cause::HostLoss,
             Situation::RegionLoss => Cause::RegionLoss,
             _ => Cause::of_fault(situation.name()),
         }

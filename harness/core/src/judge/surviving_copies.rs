@@ -109,7 +109,7 @@ fn shared_copies<'r>(case: &Case, recording: &'r Recording, facts: &Facts<'_>) -
         later_steps.map(|step| Duration::from_millis(step.at_ms)).min().unwrap_or(Duration::MAX)
     };
 
-    let mut periods: BTreeMap<(&str, &str), Vec<(&str, Range<Duration>)>> = BTreeMap::new();
+    let mut periods: BTreeMap<_, Vec<(&str, Range<Duration>)>> = BTreeMap::new();
     let mut shared = Vec::new();
     for copy in synced_copies(recording) {
         let period = copy.synced_at..lost_at(copy.node, copy.stored_at);

@@ -81,7 +81,7 @@ pub(super) fn apply_due_faults(
                     let erased_hosts = operator.add_nodes(step, hosts, returns_empty, history_writer, now);
                     injector.erase_disks(sim, step, &erased_hosts);
                 } else {
-                    operator.end(step, hosts, history_writer, now);
+                    operator.end(step, &hosts, history_writer, now);
                 }
                 injector.heal(sim, step);
             }

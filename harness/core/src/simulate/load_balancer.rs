@@ -9,7 +9,7 @@ use super::RunState;
 use super::operator::Operator;
 use super::progress::ProgressTracker;
 
-/// The most nodes that get one request. This is the default of HAProxy's `retries`.
+/// The most nodes that get one request. A request that no node can serve would otherwise load all of them.
 const MAX_ATTEMPTS: usize = 3;
 
 /// The view that one client has of the nodes.

@@ -175,8 +175,8 @@ impl InvariantMonitor {
     pub fn check_recovered_vote(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
         let mut state = self.lock_state();
         let member = state.member(voter).label();
-        let votes = Invariant::Vote(member.clone(), 0)..=Invariant::Vote(member, u64::MAX);
-        let Some((_, last_vote)) = state.first_observations.range(votes).next_back() else { return };
+        let all_terms = Invariant::Vote(member.clone(), 0)..=Invariant::Vote(member, u64::MAX);
+        let Some((_, last_vote)) = state.first_observations.range(all_terms).next_back() else { return };
         if term < last_vote.term || (term == last_vote.term && candidate != Some(&last_vote.node)) {
             let last_vote = last_vote.clone();
             state.record_violation(Invariant::Memory(voter.clone()), last_vote, Observation::new(voter, term));

@@ -213,8 +213,8 @@ impl CachedLinks {
     /// revalidates its entry.
     fn broadcast(&self, update: &Request) {
         let list = self.node.lifecycle.members();
-        for peer in self.node.peers.iter().filter(|peer| list.involves(peer)).cloned() {
-            let (peers, update) = (self.peers.clone(), update.clone());
+        for peer in self.node.peers.iter().filter(|peer| list.involves(peer)) {
+            let (peers, peer, update) = (self.peers.clone(), peer.clone(), update.clone());
             spawn(async move {
                 if let Err(error) = peers.request(&peer, update, REQUEST_TIMEOUT * peers.timeout_scale()).await {
                     tracing::debug!("could not send the cache update to {peer}: {error}");

@@ -5,6 +5,7 @@ use super::version::VersionSource;
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each variant changes its own setting")]
 pub(super) struct VariantConfig {
     /// The quorum for a read or for the first phase of a write.
     pub(super) read_quorum: QuorumRule,

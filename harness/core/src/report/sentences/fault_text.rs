@@ -107,17 +107,7 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
         Fault::Amnesia { .. } => {
             (format!("disk loss on {subject}"), format!("{subject} {verb} down and lost all data on disk"))
         }
-        Fault::Replace { .. } => (
-            format!("replacement of {subject}"),
-            format!("{subject} {verb} lost, and not yet replaced with an empty host"),
-        ),
-        Fault::Restore { .. } => (
-            format!("restore of {subject}"),
-            format!("the changes on {subject} were newer than the backup from which it then restarted"),
-        ),
-        Fault::Leave { .. } => {
-            (format!("removal of {subject}"), format!("{subject} {verb} not on the operator's member list"))
-        }
+        Fault::Replace { .. } | Fault::Restore { .. } | Fault::Leave { .. } => describe_operation(fault, subject, verb),
         Fault::FlipBit { .. } => {
             (format!("disk corruption on {subject}"), format!("{subject} {verb} down while a bit on disk was flipped"))
         }
@@ -183,6 +173,20 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             DiskFaultKind::Slow(ms) => (format!("slow disk on {subject}"), format!("fsync on {subject} took {ms} ms")),
         },
     }
+}
+
+/// Returns the label and the clause of a replacement, a restore or a removal.
+fn describe_operation(fault: &Fault, subject: &str, verb: &str) -> (String, String) {
+    let (noun, clause) = match fault {
+        Fault::Replace { .. } => {
+            ("replacement", format!("{subject} {verb} lost, and not yet replaced with an empty host"))
+        }
+        Fault::Restore { .. } => {
+            ("restore", format!("the changes on {subject} were newer than the backup from which it then restarted"))
+        }
+        _ => ("removal", format!("{subject} {verb} not on the operator's member list")),
+    };
+    (format!("{noun} of {subject}"), clause)
 }
 
 /// Returns the clause for a fault that acts on a program.

@@ -127,7 +127,7 @@ impl Operator {
     /// Starts the operation of `step`, if it is one. `hosts` are its resolved targets.
     pub(super) fn begin(&self, step: &Step, hosts: Vec<String>) {
         let mut state = self.0.borrow_mut();
-        let (name, stage) = match step.fault {
+        let (name, first_stage) = match step.fault {
             // The config of a real program decides when the program has started, and its scenarios overlap stops on purpose.
             Fault::Stop { .. } if hosts.iter().any(|host| state.rust_nodes.contains(host)) => {
                 ("deploy", Stage::Stopping { running: hosts.clone() })
@@ -140,24 +140,24 @@ impl Operator {
             }
             _ => return,
         };
-        state.current = Some(Operation { step_id: step.id, name, hosts, stage });
+        state.current = Some(Operation { step_id: step.id, name, hosts, stage: first_stage });
     }
 
     /// Continues the operation of `step` at the end of the step. Call this before its hosts restart.
-    pub(super) fn end(&self, step: &Step, hosts: Vec<String>, history: &SharedHistory, now: Duration) {
+    pub(super) fn end(&self, step: &Step, hosts: &[String], history: &SharedHistory, now: Duration) {
         let state = &mut *self.0.borrow_mut();
         let Some(operation) = state.current.as_mut().filter(|operation| operation.step_id == step.id) else { return };
-        for host in &hosts {
+        for host in hosts {
             *state.restarts.entry(host.clone()).or_default() += 1;
         }
-        match std::mem::replace(&mut operation.stage, Stage::Starting { unready: hosts.clone() }) {
+        match std::mem::replace(&mut operation.stage, Stage::Starting { unready: hosts.to_vec() }) {
             Stage::Stopping { running } => record_exits(history, now, &running, "it was killed after its grace period"),
-            Stage::Lost => state.announce_new_disks(&hosts, StartReason::Replacement),
+            Stage::Lost => state.announce_new_disks(hosts, StartReason::Replacement),
             Stage::BackedUp => {
                 let rust_nodes: Vec<String> =
                     hosts.iter().filter(|host| state.rust_nodes.contains(*host)).cloned().collect();
                 record_exits(history, now, &rust_nodes, "it was killed for a restore");
-                state.announce_new_disks(&hosts, StartReason::Restore);
+                state.announce_new_disks(hosts, StartReason::Restore);
             }
             Stage::Starting { .. } | Stage::Resizing { .. } => unreachable!("a step ends once"),
         }
@@ -185,8 +185,8 @@ impl Operator {
         for host in &hosts {
             *state.restarts.entry(host.clone()).or_default() += 1;
         }
-        let stage = Stage::Starting { unready: hosts.clone() };
-        state.current = Some(Operation { step_id: step.id, name: ADDITION, hosts: hosts.clone(), stage });
+        let starting = Stage::Starting { unready: hosts.clone() };
+        state.current = Some(Operation { step_id: step.id, name: ADDITION, hosts: hosts.clone(), stage: starting });
         hosts
     }
 
