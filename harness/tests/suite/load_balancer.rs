@@ -48,7 +48,7 @@ fn only_an_attempt_without_effect_is_repeated_and_never_at_the_same_node() {
 }
 
 #[test]
-fn a_reboot_fails_at_most_the_write_that_finds_the_dead_connection() {
+fn a_reboot_fails_only_the_write_that_finds_the_dead_connection() {
     let reboot = Fault::PowerLoss { hosts: on("n1"), torn_permille: 0 };
     let mut case = plan("crdt", "retarget", vec![(3000, 100, reboot)]).unwrap();
 

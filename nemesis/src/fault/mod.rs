@@ -109,7 +109,7 @@ pub enum Fault {
     Leave {
         /// The nodes that leave.
         hosts: Vec<Target>,
-        /// Whether empty hosts join in their place. The cluster must not need the disk of a node that has left.
+        /// Whether empty hosts join instead of them. The cluster must not need the disk of a node that has left.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         returns_empty: bool,
     },
