@@ -11,7 +11,8 @@ use netsplit_runtime::node::lifecycle::MemberList;
 use netsplit_runtime::node::lifecycle::operated::OPERATOR_PORT;
 use tokio::time::sleep;
 
-use super::{ADDITION, Operation, Operator, Stage, State};
+use super::operation::{Kind, Operation, Stage};
+use super::{Operator, State};
 
 /// The pause before the operator sends the list again to a node that has not applied it.
 const RESEND_INTERVAL: Duration = Duration::from_millis(40);
@@ -33,11 +34,11 @@ impl State {
             return;
         }
 
-        let name = if members.len() < self.list.members.len() { "removal" } else { ADDITION };
+        let kind = if members.len() < self.list.members.len() { Kind::Removal } else { Kind::Addition };
         let previous = std::mem::take(&mut self.list.members);
         self.list = MemberList { number: self.list.number + 1, members, previous: Some(previous) };
         self.impacts.update(step_id, |impact| *impact.counts.entry("changes of the members").or_default() += 1);
-        self.current = Some(Operation { step_id, name, hosts, stage: self.new_list_stage() });
+        self.current = Some(Operation { step_id, kind, hosts, stage: self.new_list_stage() });
     }
 
     pub(super) fn begin_addition(&mut self, step_id: u32, hosts: Vec<String>) {

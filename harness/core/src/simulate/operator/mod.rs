@@ -6,9 +6,11 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `member_lists` | Sends the lists of a resize over the network |
+//! | `operation` | Describes the operation in progress |
 //! | `stops` | Signals Rust nodes, and notices when they have drained |
 
 mod member_lists;
+mod operation;
 mod stops;
 
 use std::cell::RefCell;
@@ -28,11 +30,9 @@ use netsplit_runtime::node::monitor::InvariantMonitor;
 use super::shared_history::SharedHistory;
 use crate::plan::case::Case;
 use crate::plan::to_millis;
-use crate::recording::{Exit, StuckCause, StuckNode};
+use crate::recording::{Exit, StuckNode};
+use operation::{Kind, Operation, Stage};
 pub(super) use stops::GracefulStops;
-
-/// The name of the operation in which nodes join. An empty host joins only after it has started.
-const ADDITION: &str = "addition";
 
 /// A shared handle to the operator of a run. The default has no hosts, and is always idle.
 #[derive(Clone, Default)]
@@ -53,28 +53,6 @@ struct State {
     has_work: bool,
     impacts: FaultImpacts,
     monitor: InvariantMonitor,
-}
-
-/// The operation in progress.
-struct Operation {
-    step_id: u32,
-    /// A noun for the operation, such as `replacement`.
-    name: &'static str,
-    hosts: Vec<String>,
-    stage: Stage,
-}
-
-enum Stage {
-    /// The hosts have the stop signal. These have not exited yet.
-    Stopping { running: Vec<String> },
-    /// The hosts are lost until the end of the step.
-    Lost,
-    /// The hosts keep serving until the end of the step.
-    BackedUp,
-    /// The hosts restart. These are not ready yet.
-    Starting { unready: Vec<String> },
-    /// The current member list is on its way. These nodes have not applied it yet.
-    Resizing { unapplied: BTreeSet<Arc<str>> },
 }
 
 impl Operator {
@@ -127,30 +105,27 @@ impl Operator {
     /// Starts the operation of `step`, if it is one. `hosts` are its resolved targets.
     pub(super) fn begin(&self, step: &Step, hosts: Vec<String>) {
         let mut state = self.0.borrow_mut();
-        let (name, first_stage) = match step.fault {
+        let (kind, first_stage) = match step.fault {
             // The config of a real program decides when the program has started, and its scenarios overlap stops on purpose.
             Fault::Stop { .. } if hosts.iter().any(|host| state.rust_nodes.contains(host)) => {
-                ("deploy", Stage::Stopping { running: hosts.clone() })
+                (Kind::Deploy, Stage::Stopping { running: hosts.clone() })
             }
-            Fault::Replace { .. } => ("replacement", Stage::Lost),
-            Fault::Restore { .. } => ("restore", Stage::BackedUp),
+            Fault::Replace { .. } => (Kind::Replacement, Stage::Lost),
+            Fault::Restore { .. } => (Kind::Restore, Stage::BackedUp),
             Fault::Leave { .. } => {
                 let members = member_lists::without(&state.list.members, &hosts);
                 return state.begin_resize(step.id, hosts, members);
             }
             _ => return,
         };
-        state.current = Some(Operation { step_id: step.id, name, hosts, stage: first_stage });
+        state.current = Some(Operation { step_id: step.id, kind, hosts, stage: first_stage });
     }
 
     /// Continues the operation of `step` at the end of the step. Call this before its hosts restart.
     pub(super) fn end(&self, step: &Step, hosts: &[String], history: &SharedHistory, now: Duration) {
         let state = &mut *self.0.borrow_mut();
-        let Some(operation) = state.current.as_mut().filter(|operation| operation.step_id == step.id) else { return };
-        for host in hosts {
-            *state.restarts.entry(host.clone()).or_default() += 1;
-        }
-        match std::mem::replace(&mut operation.stage, Stage::Starting { unready: hosts.to_vec() }) {
+        let Some(operation) = state.current.take_if(|operation| operation.step_id == step.id) else { return };
+        match operation.stage {
             Stage::Stopping { running } => record_exits(history, now, &running, "it was killed after its grace period"),
             Stage::Lost => state.announce_new_disks(hosts, StartReason::Replacement),
             Stage::BackedUp => {
@@ -161,6 +136,7 @@ impl Operator {
             }
             Stage::Starting { .. } | Stage::Resizing { .. } => unreachable!("a step ends once"),
         }
+        state.await_restart(step.id, operation.kind, hosts);
     }
 
     /// Lets the `hosts` of a `leave` step join again. Returns those that must first restart with an empty disk.
@@ -182,11 +158,7 @@ impl Operator {
 
         record_exits(history, now, &hosts, "it had left, and made way for an empty host");
         state.announce_new_disks(&hosts, StartReason::Replacement);
-        for host in &hosts {
-            *state.restarts.entry(host.clone()).or_default() += 1;
-        }
-        let starting = Stage::Starting { unready: hosts.clone() };
-        state.current = Some(Operation { step_id: step.id, name: ADDITION, hosts: hosts.clone(), stage: starting });
+        state.await_restart(step.id, Kind::Addition, &hosts);
         hosts
     }
 
@@ -220,12 +192,11 @@ impl Operator {
             Stage::Resizing { unapplied } => unapplied.is_empty() && state.list.previous.is_none(),
         };
 
-        let Some(Operation { step_id, name, hosts, stage }) = state.current.take_if(|_| is_complete) else { return };
+        let Some(Operation { step_id, kind, hosts, stage }) = state.current.take_if(|_| is_complete) else { return };
         state.hosts.values_mut().for_each(|host| host.start_reason = StartReason::Ordinary);
-        if name == ADDITION && matches!(stage, Stage::Starting { .. }) {
-            state.begin_addition(step_id, hosts);
-        } else {
-            state.impacts.update(step_id, |impact| impact.completed_ms = Some(to_millis(now)));
+        match (kind, stage) {
+            (Kind::Addition, Stage::Starting { .. }) => state.begin_addition(step_id, hosts),
+            _ => state.impacts.update(step_id, |impact| impact.completed_ms = Some(to_millis(now))),
         }
     }
 
@@ -246,26 +217,19 @@ impl Operator {
     /// Returns the hosts for which the operation in progress is waiting.
     pub(super) fn stuck_nodes(&self) -> Vec<StuckNode> {
         let state = self.0.borrow();
-        let Some(Operation { name, hosts, stage, .. }) = &state.current else { return Vec::new() };
-        let (nodes, problem) = match stage {
-            Stage::Starting { unready } => (unready.clone(), "become ready".to_owned()),
-            Stage::Resizing { unapplied } => (
-                unapplied.iter().map(ToString::to_string).collect(),
-                format!("apply member list {}", state.list.number),
-            ),
-            Stage::Stopping { .. } | Stage::Lost | Stage::BackedUp => return Vec::new(),
-        };
-
-        let to_stuck_node = |node| {
-            let reason =
-                format!("the {name} of {} never completed, because {node} did not {problem}", hosts.join(" and "));
-            StuckNode { node, last_answer_ms: None, reason, cause: StuckCause::Operation }
-        };
-        nodes.into_iter().map(to_stuck_node).collect()
+        state.current.as_ref().map_or_default(|operation| operation.stuck_nodes(state.list.number))
     }
 }
 
 impl State {
+    fn await_restart(&mut self, step_id: u32, kind: Kind, hosts: &[String]) {
+        for host in hosts {
+            *self.restarts.entry(host.clone()).or_default() += 1;
+        }
+        let stage = Stage::Starting { unready: hosts.to_vec() };
+        self.current = Some(Operation { step_id, kind, hosts: hosts.to_vec(), stage });
+    }
+
     fn announce_new_disks(&mut self, hosts: &[String], reason: StartReason) {
         for name in hosts {
             let Some(host) = self.hosts.get_mut(name) else { continue };
