@@ -15,7 +15,7 @@ use netsplit_nemesis::{CutKind, Fault, Step, Target};
 use super::pace::Pace;
 use crate::plan::case::Case;
 
-/// The most pairs in a search. Three nodes have 135.
+/// The most pairs in a search: all 15 operations of three nodes, each with nine second faults.
 const MAX_PAIRS: usize = 135;
 
 /// An operation and a second fault.

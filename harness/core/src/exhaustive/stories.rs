@@ -160,9 +160,10 @@ impl Story<'_> {
 
         let request = |at_ms, node: &str, op: Op| PlannedOp { at_ms, node: node.to_owned(), op };
         let read = |at_ms, node| request(at_ms, node, self.requests.read());
+        let rival_node = if self.requests.has_one_writer() { entry } else { other };
         let rival = |time: Rival, at_ms| {
             let op = self.requests.rival(time).filter(|_| self.rivals.contains(&time));
-            op.map(|op| request(at_ms, other, op))
+            op.map(|op| request(at_ms, rival_node, op))
         };
 
         // A setup would create all links at once, which can overload a correct design.

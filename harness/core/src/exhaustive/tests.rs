@@ -8,7 +8,8 @@ use crate::plan::default_mix::rotated_workloads;
 use crate::registry::Registry;
 
 fn sample(system: &str, nodes: usize) -> (Config, Case) {
-    let config = Config { system: system.into(), workload: "set".into(), nodes, ..Config::default() };
+    let workload = if system == "ping-pong" { "ping" } else { "set" };
+    let config = Config { system: system.into(), workload: workload.into(), nodes, ..Config::default() };
     let case = Case::generate(0, &config, &Registry::builtin()).unwrap();
     (config, case)
 }
@@ -86,6 +87,19 @@ fn no_two_links_are_created_at_once() {
         let times: Vec<u64> = first_requests.filter(|first| first.op.f == "create").map(|first| first.at_ms).collect();
         assert!(case.setup.is_empty() && times.is_sorted_by(|a, b| a < b), "{:?}", load.writes);
     }
+}
+
+#[test]
+fn each_node_sends_a_ping_after_the_repair() {
+    let search = search("ping-pong", 3, &["resize"]);
+    let attempt = search.attempts().into_iter().find(|attempt| attempt.fault.is_some()).unwrap();
+    let case = search.plan(attempt).unwrap();
+
+    let pings: Vec<_> = case.scripts.iter().flatten().filter(|request| request.op.f == "add").collect();
+    assert!(pings.iter().all(|ping| ping.op.key.as_ref() == Some(&ping.node)));
+
+    let late_pings = pings.iter().filter(|ping| ping.at_ms > case.schedule[0].ends_ms());
+    assert_eq!(late_pings.map(|ping| &*ping.node).collect::<BTreeSet<_>>(), ["n1", "n2", "n3"].into());
 }
 
 #[test]

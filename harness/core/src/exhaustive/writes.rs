@@ -133,11 +133,15 @@ impl<'a> Requests<'a> {
             offers.contains(&Offer::Retarget) && !offers.contains(&UPSERTS) && self.base.settings().has_known_design;
 
         let kind = match self.kind {
-            Write::Ping => None,
             Write::Create | Write::Delete => refuses_absent_links.then_some(Write::Update),
             kind => Some(kind),
         };
         Some(self.write_of(kind?, rival as usize + 1))
+    }
+
+    /// Returns whether only one node can write the key. A node counts only its own pings.
+    pub(super) fn has_one_writer(&self) -> bool {
+        self.kind == Write::Ping
     }
 
     /// A read that counts a click can take another path than a plain read, so every third key gets such reads.
