@@ -150,6 +150,7 @@ fn only_a_design_that_claims_resizes_is_resized() {
         let error = plan(system, "set", vec![(1000, 1000, Fault::Leave { hosts: on("n3"), returns_empty: false })])
             .unwrap_err();
         assert!(error.to_string().contains("cannot be resized"), "{system}: {error}");
+        assert_eq!(error.to_string().contains("the defaults of `quorum`"), system != "redis-failover", "{error}");
     }
 }
 

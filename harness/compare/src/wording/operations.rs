@@ -58,7 +58,7 @@ pub(crate) fn replacement(card: &Scorecard) -> TableCell {
     let refill = format!("refill {}", format_tenths(refill_ms));
 
     match OperationLoss::of(card, row) {
-        _ if is_stuck(row) => TableCell::new("never completes", true),
+        _ if is_stuck(row) => TableCell::new("did not complete", true),
         Some(loss @ OperationLoss::Old) => TableCell::about_data(loss.text(), true),
         Some(loss) => TableCell::about_data(format!("{}; {refill}", loss.text()), true),
         None if row.value(&LOST_WRITES).is_some() => TableCell::plain(format!("no loss; {refill}")),
@@ -72,7 +72,7 @@ pub(crate) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
     let served = format!("{} served", format_value(&READS_SERVED, share));
 
     match OperationLoss::of(card, row) {
-        _ if is_stuck(row) => TableCell::new(format!("never completes, {served}"), true),
+        _ if is_stuck(row) => TableCell::new(format!("did not complete, {served}"), true),
         Some(loss) => TableCell::about_data(format!("{served}, {}", loss.text()), true),
         None => TableCell::new(served, share < AVAILABLE_SHARE),
     }

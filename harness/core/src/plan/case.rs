@@ -91,7 +91,7 @@ impl Case {
 
         limits::check_plan(&plan)?;
         let unsupported_fault = find_unsupported_fault(&plan, registry.hooks(system));
-        if let Some(reason) = unsupported_fault.or_else(|| find_unsupported_operation(&plan, system)) {
+        if let Some(reason) = unsupported_fault.or_else(|| find_unsupported_operation(&plan, system, &registry)) {
             return Err(BadConfig::Inconsistent(reason));
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes)).map_err(BadConfig::Inconsistent)?;
@@ -303,13 +303,16 @@ fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
 }
 
 /// Returns the reason if an operation of `plan` could never complete.
-fn find_unsupported_operation(plan: &Plan, system: &System) -> Option<String> {
+fn find_unsupported_operation(plan: &Plan, system: &System, registry: &Registry) -> Option<String> {
     let has = |family: Family| plan.schedule.iter().any(|step| step.fault.family() == family.name());
-    if has(Family::Resize) && system.claim_under(&[Family::Resize.name()]).is_none() {
-        return Some(format!(
-            "`{}` cannot be resized, because it does not claim the fault `resize`; choose another nemesis or fault",
-            system.name
-        ));
+    let is_resizable = |system: &System| system.claim_under(&[Family::Resize.name()]).is_some();
+    if has(Family::Resize) && !is_resizable(system) {
+        let reason = if registry.system(system.base_name()).is_ok_and(is_resizable) {
+            format!("only other parameters support that, such as the defaults of `{}`", system.base_name())
+        } else {
+            "its claims do not name the fault `resize`".to_owned()
+        };
+        return Some(format!("`{}` cannot be resized, because {reason}", system.name));
     }
 
     let needs_every_node = [Family::Replace, Family::Restore, Family::Resize].into_iter().find(|family| has(*family));
