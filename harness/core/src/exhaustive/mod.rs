@@ -130,7 +130,12 @@ impl Search {
 
         let pace = Pace::measure(&loads[0].base)?;
         let placements = Placements::new(&sample, families);
-        Ok(Search { pairs: Pairs::new(&sample, &placements.faults), placements, loads, whole_api, pace })
+        let length_ms = |fault: &Fault| {
+            let attempt = Attempt { fault: Some(fault), second_fault: None, load: &loads[0], only_node: None };
+            plan_first_fault(attempt, &pace).schedule[0].lasts_ms
+        };
+        let pairs = Pairs::new(&sample, &placements.faults, length_ms);
+        Ok(Search { placements, pairs, loads, whole_api, pace })
     }
 
     /// Returns all runs, starting with those without a fault.
@@ -163,12 +168,8 @@ impl Search {
     }
 
     /// Returns the plan of one run.
-    pub fn plan(&self, attempt @ Attempt { fault, second_fault, load, .. }: Attempt<'_>) -> Result<Case, BadConfig> {
-        let mut plan = if load.writes.is_empty() {
-            pace::with_fault_in_middle(&load.base, fault)
-        } else {
-            stories::plan(attempt, &self.pace)
-        };
+    pub fn plan(&self, attempt @ Attempt { second_fault, load, .. }: Attempt<'_>) -> Result<Case, BadConfig> {
+        let mut plan = plan_first_fault(attempt, &self.pace);
         if let Some(second) = second_fault {
             plan.schedule.push(operations::second_step(&plan.schedule[0], second, &self.pace, plan.deadline_ms));
             plan.schedule = number_steps(plan.schedule);
@@ -219,6 +220,11 @@ pub fn stops_service(Trial { case, recording, .. }: &Trial) -> bool {
     let mut requests = recording.history.operations().unwrap_or_default();
     requests.retain(|request| period.contains(&request.invocation().time));
     !requests.is_empty() && requests.iter().filter_map(served_at).all(|time| time >= period.end)
+}
+
+/// Returns the plan of `attempt`, without its second fault.
+fn plan_first_fault(attempt @ Attempt { fault, load, .. }: Attempt<'_>, pace: &Pace) -> Plan {
+    if load.writes.is_empty() { pace::with_fault_in_middle(&load.base, fault) } else { stories::plan(attempt, pace) }
 }
 
 /// Gives `plan` one fault, or none.

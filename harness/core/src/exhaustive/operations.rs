@@ -8,22 +8,25 @@
 //! pause       ├───────────────────────────────┤ The operation must wait for the host, or do without it.
 //! crash                                 ├─────┤ The host dies in the middle of the operation.
 //! ```
+//!
+//! A node that leaves moves its data at the start of the step. If it returns empty, a fourth fault therefore stalls the disks of
+//! the remaining nodes from that moment until after the return. The node must not give up its disk before they have its data.
 
 use netsplit_nemesis::family::Family;
-use netsplit_nemesis::{CutKind, Fault, Step, Target};
+use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step, Target};
 
 use super::pace::Pace;
 use crate::plan::case::Case;
 
-/// The most pairs in a search: all 15 operations of three nodes, each with nine second faults.
-const MAX_PAIRS: usize = 135;
+/// The most pairs in a search, which is enough for all pairs of three nodes.
+const MAX_PAIRS: usize = 138;
 
 /// An operation and a second fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pair {
     /// The deploy, replacement, restore or resize.
     pub operation: Fault,
-    /// The crash, pause or isolation of one host.
+    /// The crash, pause or isolation of one host, or the stall of the disks that must take over data.
     pub second: Fault,
 }
 
@@ -63,7 +66,8 @@ fn resizes(nodes: &[String]) -> Vec<Fault> {
 
 impl Pairs {
     /// Combines each operation among `faults` with the faults of each host that the design tolerates with it.
-    pub(super) fn new(case: &Case, faults: &[Fault]) -> Pairs {
+    /// `length_ms` returns the length of an operation's step.
+    pub(super) fn new(case: &Case, faults: &[Fault], length_ms: impl Fn(&Fault) -> u64) -> Pairs {
         let mut pairs = Vec::new();
         for operation in faults.iter().filter(|fault| fault.is_operation()) {
             let is_claimed = |families: &[&str]| case.system.claim_under(families).is_some();
@@ -71,7 +75,8 @@ impl Pairs {
                 is_claimed(&[operation.family(), second.family()])
                     || !is_claimed(&[operation.family()]) && is_claimed(&[second.family()])
             };
-            let seconds = case.fallible_hosts().into_iter().flat_map(second_faults).filter(is_tolerated);
+            let on_each_host = case.fallible_hosts().into_iter().flat_map(second_faults);
+            let seconds = on_each_host.chain(stall_of_heirs(case, operation, &length_ms)).filter(is_tolerated);
             pairs.extend(seconds.map(|second| Pair { operation: operation.clone(), second }));
         }
 
@@ -98,10 +103,19 @@ fn second_faults(host: String) -> [Fault; 3] {
     ]
 }
 
+/// Returns the stall of the nodes that remain, if `operation` discards the disks of the others.
+fn stall_of_heirs(case: &Case, operation: &Fault, length_ms: impl Fn(&Fault) -> u64) -> Option<Fault> {
+    let Fault::Leave { hosts: leaving, returns_empty: true } = operation else { return None };
+    let hosts = case.nodes.iter().cloned().map(Target::Host).filter(|node| !leaving.contains(node)).collect();
+    Some(Fault::Disk { hosts, trouble: DiskFaultKind::Slow(length_ms(operation) + case.deadline_ms) })
+}
+
 /// Returns the step of the `second` fault, given the step of the `operation`.
 pub(super) fn second_step(operation: &Step, second: &Fault, pace: &Pace, timeout_ms: u64) -> Step {
     let early_ms = operation.at_ms.saturating_sub(2 * pace.request_ms).max(1);
     let (at_ms, ends_ms) = match second {
+        // A sync that starts in this period stays slow after it.
+        Fault::Disk { .. } => (early_ms, operation.at_ms),
         Fault::Isolate { .. } => (early_ms, operation.ends_ms()),
         Fault::Pause { .. } => (early_ms, operation.ends_ms() + timeout_ms / 2),
         _ => (operation.ends_ms() + pace.request_ms / 2, operation.ends_ms() + timeout_ms / 2),

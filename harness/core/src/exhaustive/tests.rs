@@ -103,6 +103,24 @@ fn each_node_sends_a_ping_after_the_repair() {
 }
 
 #[test]
+fn the_disk_of_a_remaining_node_stalls_until_the_others_have_returned_empty() {
+    let search = search("crdt", 3, &["resize"]);
+    let is_stall = |attempt: &Attempt<'_>| matches!(attempt.second_fault, Some(Fault::Disk { .. }));
+    let stalls: Vec<_> = search.attempts().into_iter().filter(is_stall).collect();
+    assert_eq!(stalls.len(), 3);
+
+    for attempt in stalls {
+        let case = search.plan(attempt).unwrap();
+        let [stall, leave] = &case.schedule[..] else { panic!("a pair has two steps") };
+        let Fault::Disk { hosts, trouble: netsplit_nemesis::DiskFaultKind::Slow(sync_ms) } = &stall.fault else {
+            panic!("the stall comes first")
+        };
+        assert!(hosts.len() == 1 && !leave.fault.targets().contains(&hosts[0]));
+        assert!(stall.at_ms + sync_ms > leave.ends_ms());
+    }
+}
+
+#[test]
 fn each_node_writes_alone_before_some_power_loss() {
     let search = search("raft", 3, &["power-loss"]);
     let writers = |attempt: Attempt<'_>| {
