@@ -12,6 +12,8 @@ use netsplit::recording::StuckCause;
 use netsplit::registry::Registry;
 use netsplit::report::Report;
 
+use crate::program::{netsplit, run_expecting_exit};
+
 pub(crate) fn on(host: &str) -> Vec<Target> {
     vec![Target::Host(host.to_owned())]
 }
@@ -59,11 +61,23 @@ fn an_operation_starts_when_the_last_is_complete() {
     let trial = run("raft", "set", on_each_node(|hosts| Fault::Replace { hosts }));
 
     let impacts: Vec<_> = trial.recording.impacts.values().collect();
-    assert_eq!(impacts.len(), 3);
+    assert_eq!(impacts.iter().map(|impact| impact.is_postponed).collect::<Vec<_>>(), [false, true, true]);
     for pair in impacts.windows(2) {
         assert_eq!(pair[1].begun_ms, pair[0].completed_ms);
         assert!(pair[1].completed_ms > pair[1].begun_ms.map(|begun_ms| begun_ms + 100));
     }
+}
+
+#[test]
+fn the_output_says_that_a_step_of_a_schedule_waited_for_another() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let mut command = netsplit();
+    command.args(["run", "quorum", "--nodes", "3", "--workload", "set", "--duration", "4s", "--rate", "20"]);
+    command.arg("--out").arg(dir.path());
+    command.args(["--fault", "replace=n1,at=1s,for=1s", "--fault", "replace=n2,at=1s,for=1s"]);
+
+    let stdout = run_expecting_exit(0, &mut command).stdout;
+    assert!(stdout.contains("n2\" waited until 2."), "{stdout}");
 }
 
 #[test]
@@ -86,7 +100,10 @@ fn an_operation_that_never_completes_is_a_failure_to_recover() {
     let stuck = trial.results.stuck.iter().filter(|stuck| stuck.cause == StuckCause::Operation);
     assert_eq!(stuck.map(|stuck| &*stuck.node).collect::<Vec<_>>(), ["n1", "n2"]);
     assert_eq!(trial.results.overall, Overall::Liveness);
-    assert!(Report::new(&trial).markdown().contains("an operation never completed"));
+
+    let report = Report::new(&trial).markdown();
+    assert!(report.contains("an operation never completed"));
+    assert!(trial.case.has_unclaimed_faults() && !report.contains("quorum guarantees this"), "{report}");
 }
 
 #[test]
@@ -152,6 +169,16 @@ fn only_a_design_that_claims_resizes_is_resized() {
         assert!(error.to_string().contains("cannot be resized"), "{system}: {error}");
         assert_eq!(error.to_string().contains("the defaults of `quorum`"), system != "redis-failover", "{error}");
     }
+}
+
+#[test]
+fn a_report_names_the_empty_return_that_destroyed_the_last_copy() {
+    let leave = Fault::Leave { hosts: on("n3"), returns_empty: true };
+    let amnesia = Fault::Amnesia { hosts: [on("n1"), on("n2")].concat() };
+    let trial = run("crdt", "set", vec![(1500, 2500, leave), (3800, 1000, amnesia)]);
+
+    let report = Report::new(&trial).markdown();
+    assert!(report.contains("n3 made way for an empty host"), "{report}");
 }
 
 #[test]

@@ -15,8 +15,10 @@ pub struct FaultImpact {
     pub ended_ms: Option<u64>,
     /// The time at which the step's operation was complete, in milliseconds.
     pub completed_ms: Option<u64>,
-    /// The time at which each Rust node exited after the step's stop signal, in milliseconds.
+    /// The time at which each Rust node exited after the step's stop signal or for an empty host, in milliseconds.
     pub exited_ms: BTreeMap<String, u64>,
+    /// Whether the step began late, because an earlier operation was still in progress.
+    pub is_postponed: bool,
     /// Whether the step never began, because an earlier operation lasted until the end of the main phase.
     pub is_skipped: bool,
     /// The hosts that the step targeted. A leader target is resolved to a host name.

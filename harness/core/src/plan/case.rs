@@ -199,7 +199,7 @@ impl Case {
     /// Returns the families of the faults and slow disks that the plan contains. After shrinking, these may be fewer
     /// than were requested.
     pub fn families_in_plan(&self) -> Vec<&str> {
-        let mut families: BTreeSet<&str> = self.schedule.iter().map(|step| step.fault.family()).collect();
+        let mut families: BTreeSet<&str> = self.schedule.iter().map(|step| family_for_claims(&step.fault)).collect();
         if !self.dead.is_empty() {
             families.insert("crash");
         }
@@ -300,6 +300,15 @@ fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
         fault => node_kind.unsupported_reason(fault.family()),
     });
     reason.or_else(|| plan.deployment.find_undefined_name(&plan.schedule, &plan.nodes))
+}
+
+/// Returns the family that a claim must cover. A design that survives the loss of one disk at a time may not survive two.
+fn family_for_claims(fault: &Fault) -> &'static str {
+    match fault {
+        Fault::Replace { hosts } if hosts.len() > 1 => "simultaneous-replace",
+        Fault::Restore { hosts } if hosts.len() > 1 => "simultaneous-restore",
+        _ => fault.family(),
+    }
 }
 
 /// Returns the reason if an operation of `plan` could never complete.

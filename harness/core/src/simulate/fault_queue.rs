@@ -72,6 +72,9 @@ pub(super) fn apply_due_faults(
                 tracing::info!("nemesis: {}", step.fault.describe(&hosts));
                 history_writer.record_fault(now, step, &hosts, true);
                 operator.begin(step, hosts);
+                if is_postponed {
+                    injector.impacts().update(step.id, |impact| impact.is_postponed = true);
+                }
                 fault_queue.push_rest(step, if is_postponed { now_ms } else { due_ms }, is_postponed);
             }
             Transition::Apply => injector.begin(sim, step),

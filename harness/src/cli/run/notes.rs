@@ -1,7 +1,11 @@
 //! The notes that follow the verdict of a run.
 
+use std::time::Duration;
+
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::MANUAL_NEMESIS;
+use netsplit_core::recording::format_timestamp;
 use netsplit_programs::diagnosis::activity::Activity;
 use netsplit_programs::diagnosis::checks::describe;
 use netsplit_programs::diagnosis::checks::goals::Goals;
@@ -36,6 +40,7 @@ impl RunNotes {
 
         let mut details = case.deployment.describe_load(case);
         details.extend(describe_seed_settings(case));
+        details.extend(describe_postponed_steps(trial));
         details.extend(activity.lines());
         details.extend(server_errors::describe_tolerated(case, recording, &operations));
         details.extend(describe::convergence(recording.checks(), !case.schedule.is_empty()));
@@ -52,4 +57,18 @@ impl RunNotes {
             crash_lines: crashes::summarize(trial),
         }
     }
+}
+
+/// Names the steps of a written schedule that the operator started later than the schedule says.
+fn describe_postponed_steps(Trial { case, recording, .. }: &Trial) -> Option<String> {
+    let mut postponed = case.schedule.iter().filter_map(|step| {
+        let impact = recording.impacts.get(&step.id).filter(|impact| impact.is_postponed)?;
+        Some((step.fault.describe(&impact.hosts), format_timestamp(Duration::from_millis(impact.begun_ms?))))
+    });
+    let (step, time) = postponed.next().filter(|_| case.nemesis == MANUAL_NEMESIS)?;
+    let others = match postponed.count() {
+        0 => String::new(),
+        count => format!(", and {count} more also waited"),
+    };
+    Some(format!("operations run one at a time, so \"{step}\" waited until {time}{others}"))
 }

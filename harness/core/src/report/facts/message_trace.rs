@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-use netsplit_nemesis::Step;
-use netsplit_nemesis::class::FaultClass;
+use netsplit_nemesis::{Fault, Step};
 use netsplit_runtime::causes::UnsentRequest;
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::net::message_text;
@@ -344,23 +343,23 @@ pub(crate) fn downtimes(
     context: &ReportContext<'_>,
     host: &str,
 ) -> impl Iterator<Item = (&'static str, Range<Duration>)> {
-    let steps = context.case.schedule.iter().filter(|step| step.fault.stops_processes() || is_restore(step));
+    let steps = context.case.schedule.iter();
     let periods =
         steps.filter(move |step| target_hosts(context, step).iter().any(|target| target == host)).filter_map(|step| {
             let (start_ms, end_ms) = context.results.effects.iter().find(|effect| effect.step == step.id)?.window_ms;
             let exited_ms = context.recording.impacts.get(&step.id).and_then(|impact| impact.exited_ms.get(host));
-            let start_ms =
-                if is_restore(step) { end_ms.saturating_sub(1) } else { exited_ms.copied().unwrap_or(start_ms) };
+            let start_ms = match &step.fault {
+                // These steps stop a host only for their last moment, to give it another disk.
+                Fault::Restore { .. } => end_ms.saturating_sub(1),
+                Fault::Leave { .. } => exited_ms.map(|_| end_ms.saturating_sub(1))?,
+                fault if fault.stops_processes() => exited_ms.copied().unwrap_or(start_ms),
+                _ => return None,
+            };
             Some((step.fault.family(), Duration::from_millis(start_ms.min(end_ms))..Duration::from_millis(end_ms)))
         });
 
     let is_dead = context.case.dead.iter().any(|dead| dead == host);
     periods.chain(is_dead.then(|| ("crash", context.heal_time()..Duration::MAX)))
-}
-
-/// A restore stops its hosts only for the last moment of its step.
-fn is_restore(step: &Step) -> bool {
-    step.fault.class() == FaultClass::Restore
 }
 
 /// Returns the hosts that a fault targeted. The recording is used if possible, because a target such as the leader is

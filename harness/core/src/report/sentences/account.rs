@@ -271,6 +271,7 @@ pub(crate) fn describe_stop(family: &str) -> &'static str {
         "amnesia" => "lost all files",
         "replace" => "was replaced",
         "restore" => "was restored from a backup",
+        "resize" => "made way for an empty host",
         "stop" => "exited for a deploy",
         _ => "crashed",
     }

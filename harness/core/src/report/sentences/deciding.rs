@@ -132,7 +132,7 @@ impl Writer<'_, '_> {
             LossKind::Stopped { family, durability, is_permanent } => {
                 let detail = match (*family, durability) {
                     _ if *is_permanent => " and never restarted",
-                    ("amnesia" | "replace", _) => "",
+                    ("amnesia" | "replace" | "resize", _) => "",
                     ("restore", _) => " that lacked the write",
                     (_, Durability::Memory) => " while the write was only in memory",
                     ("power-loss", Durability::Unsynced) => " before the write was synced",

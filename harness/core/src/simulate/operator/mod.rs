@@ -157,6 +157,8 @@ impl Operator {
         }
 
         record_exits(history, now, &hosts, "it had left, and made way for an empty host");
+        let exit_times = hosts.iter().map(|host| (host.clone(), to_millis(now)));
+        state.impacts.update(step.id, |impact| impact.exited_ms.extend(exit_times));
         state.announce_new_disks(&hosts, StartReason::Replacement);
         state.await_restart(step.id, Kind::Addition, &hosts);
         hosts
