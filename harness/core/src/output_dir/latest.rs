@@ -117,6 +117,17 @@ mod tests {
     }
 
     #[test]
+    fn a_run_becomes_the_latest_while_another_job_replaces_the_previous_one() {
+        let out_dir = tempfile::tempdir().unwrap();
+        let [previous, next] = ["previous", "next"].map(|name| out_dir.path().join(name));
+        output_dir::Claim::new(&previous, &["log.txt"]).unwrap().write("log.txt", "old").unwrap();
+        update_latest_link(&previous).unwrap();
+
+        let _rewrite = output_dir::claim_and_clear(&previous.join("log.txt")).unwrap();
+        update_latest_link(&next).unwrap();
+    }
+
+    #[test]
     fn a_latest_file_resolves_only_to_a_sibling_directory() {
         let out_dir = tempfile::tempdir().unwrap();
         let (run_dir, latest_path) = (out_dir.path().join("run"), out_dir.path().join(LATEST_NAME));

@@ -140,9 +140,9 @@ pub fn own_entries(dir: &Path) -> Vec<String> {
     manifest.entries().into_iter().filter(|name| survey::inspect(&manifest, name).is_ok()).collect()
 }
 
-/// Returns whether netsplit has written any file in `dir`.
+/// Returns whether netsplit has written any file in `dir`. Another job may have just deleted those files to replace them.
 pub(crate) fn has_output(dir: &Path) -> bool {
-    !Manifest::read(dir).entries().is_empty()
+    Manifest::read_stored(dir).is_some() || !Manifest::read(dir).entries().is_empty()
 }
 
 /// Atomically writes one file, unless that would replace a file that netsplit did not write.
