@@ -57,6 +57,13 @@ fn replacing_every_host_loses_no_write_but_unannounced_losses_do() {
 }
 
 #[test]
+fn a_replacement_of_tables_is_ready_when_it_has_loaded_them() {
+    let trial = run("tables", "set", on_each_node(|hosts| Fault::Replace { hosts }));
+    assert!(trial.recording.impacts.values().all(|impact| impact.completed_ms.is_some()));
+    assert_eq!(trial.results.overall, Overall::Valid);
+}
+
+#[test]
 fn an_operation_starts_when_the_last_is_complete() {
     let trial = run("raft", "set", on_each_node(|hosts| Fault::Replace { hosts }));
 

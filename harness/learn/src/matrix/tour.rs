@@ -45,9 +45,9 @@ pub(super) const STOPS: [Stop; 10] = [
     Stop { system: "quorum-lww", anomaly: "stale-read", lesson: "A fast clock lets an older write win", search: None },
     Stop {
         system: "quorum-serves-empty",
-        anomaly: "lost",
-        lesson: "Replacing the hosts loses a write unless each new host is refilled",
-        search: Some(["durable", "set", "replace"]),
+        anomaly: "incomplete-refill",
+        lesson: "A replaced host must be refilled before it serves",
+        search: None,
     },
     Stop {
         system: "crdt",

@@ -59,6 +59,7 @@ use futures::future::try_join;
 use super::api;
 use crate::node::fail_stop::FailStop;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::operations::wait_until;
 use crate::servers::serve;
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Level, Offer, System, claims, fixed_in};
@@ -160,6 +161,11 @@ fn start(node: Node, config: VariantConfig) -> NodeFuture {
             spawn(replica.clone().monitor_peer(peer.clone()));
         }
         spawn(replica.clone().load());
+
+        // Like `mnesia:wait_for_tables`, this keeps the operator from moving on while the node has no data.
+        let loading_replica = replica.clone();
+        node.lifecycle.ready_after(async move { wait_until(|| loading_replica.is_running()).await });
+
         let server_replica = replica.clone();
         let handler = async move |sender, request| server_replica.handle_request(&sender, request).await;
         let servers = serve(&node, api::router(replica.clone()), handler);
