@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit::checker::{Kind, Operation};
 use netsplit::judge::Overall;
-use netsplit::nemesis::{CutKind, Fault, Step, Target};
+use netsplit::nemesis::{CutKind, DiskFaultKind, Fault, Step, Target};
 use netsplit::pipeline::Trial;
 use netsplit::plan::{BadConfig, Case, Config, Plan};
 use netsplit::recording::StuckCause;
@@ -73,6 +73,20 @@ fn an_operation_starts_when_the_last_is_complete() {
         assert_eq!(pair[1].begun_ms, pair[0].completed_ms);
         assert!(pair[1].completed_ms > pair[1].begun_ms.map(|begun_ms| begun_ms + 100));
     }
+}
+
+#[test]
+fn a_replacement_is_not_ready_while_it_starts_although_the_host_has_never_listened() {
+    let case = plan("raft", "set", Vec::new()).unwrap();
+    let slow_disk = Fault::Disk { hosts: on("n2"), trouble: DiskFaultKind::Slow(600) };
+    let replace = |node| Fault::Replace { hosts: on(node) };
+    let steps = [(0, 4000, slow_disk), (185, 75, replace("n2")), (185, 75, replace("n3"))];
+    let to_step = |((at_ms, lasts_ms, fault), id)| Step { id, at_ms, lasts_ms, mid_sync: false, fault };
+    let schedule = steps.into_iter().zip(0..).map(to_step).collect();
+    let trial = Trial::run(case.with_plan(Plan { schedule, ..case.plan.clone() }).unwrap()).unwrap();
+
+    assert!(trial.recording.impacts[&1].completed_ms > Some(260 + 600));
+    assert_eq!(trial.results.overall, Overall::Valid);
 }
 
 #[test]

@@ -43,7 +43,7 @@ struct State {
     hosts: BTreeMap<String, Host>,
     /// The hosts that run Rust nodes.
     rust_nodes: BTreeSet<String>,
-    /// The hosts that have ever listened for clients. Others are ready without listening.
+    /// The hosts that must listen for clients to be ready: Rust nodes, Redis, and each real program that has ever listened.
     listening_hosts: BTreeSet<String>,
     /// How often an operation has restarted each host.
     restarts: BTreeMap<String, u64>,
@@ -66,6 +66,7 @@ impl Operator {
         let hosts = case.cluster().hosts().into_iter().map(to_host).collect();
         Operator(Rc::new(RefCell::new(State {
             hosts,
+            listening_hosts: case.system.redis.iter().map(|_| REDIS_HOST.to_owned()).collect(),
             list: MemberList { members: founders, ..MemberList::default() },
             has_work: case.schedule.iter().any(|step| step.fault.is_operation()),
             impacts,
@@ -78,6 +79,7 @@ impl Operator {
     pub(super) fn start_process(&self, host: &str) -> Lifecycle {
         let mut state = self.0.borrow_mut();
         state.rust_nodes.insert(host.to_owned());
+        state.listening_hosts.insert(host.to_owned());
         state.hosts[host].start_process()
     }
 
