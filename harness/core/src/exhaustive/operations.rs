@@ -103,7 +103,7 @@ fn second_faults(host: String) -> [Fault; 3] {
     ]
 }
 
-/// Returns the stall of the nodes that remain, if `operation` discards the disks of the others.
+/// Returns the stall of the nodes that remain, if `operation` discards the disks of those that leave.
 fn stall_of_heirs(case: &Case, operation: &Fault, length_ms: impl Fn(&Fault) -> u64) -> Option<Fault> {
     let Fault::Leave { hosts: leaving, returns_empty: true } = operation else { return None };
     let hosts = case.nodes.iter().cloned().map(Target::Host).filter(|node| !leaving.contains(node)).collect();
