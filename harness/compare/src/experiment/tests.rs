@@ -26,7 +26,7 @@ fn all_shorteners_get_the_same_requests_links_and_fault_times() {
     let nemeses = Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
     let settings = ComparisonSettings { nemeses, seeds: 3, nodes: Some(5), ..ComparisonSettings::default() };
     let inputs_of = |system| {
-        // Clients avoid a node that has lost power, and that node can replace Redis. Redis is also one more host
+        // Clients avoid a node that has lost power, and that node can be lost instead of Redis. Redis is also one more host
         // to replace and to restore.
         let differ = [Situation::PowerLoss, Situation::REPLACEMENT, Situation::Operation(Operation::Restore)];
         let is_common = |scenario: &Scenario| {

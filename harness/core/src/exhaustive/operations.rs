@@ -18,7 +18,7 @@ use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step, Target};
 use super::pace::Pace;
 use crate::plan::case::Case;
 
-/// The most pairs in a search, which is enough for all pairs of three nodes.
+/// The most pairs in a search, which is the number that `quorum` and `raft` have on three nodes.
 const MAX_PAIRS: usize = 138;
 
 /// An operation and a second fault.
@@ -76,7 +76,7 @@ impl Pairs {
                     || !is_claimed(&[operation.family()]) && is_claimed(&[second.family()])
             };
             let on_each_host = case.fallible_hosts().into_iter().flat_map(second_faults);
-            let seconds = on_each_host.chain(stall_of_heirs(case, operation, &length_ms)).filter(is_tolerated);
+            let seconds = on_each_host.chain(stall_remaining_nodes(case, operation, &length_ms)).filter(is_tolerated);
             pairs.extend(seconds.map(|second| Pair { operation: operation.clone(), second }));
         }
 
@@ -104,7 +104,7 @@ fn second_faults(host: String) -> [Fault; 3] {
 }
 
 /// Returns the stall of the nodes that remain, if `operation` discards the disks of those that leave.
-fn stall_of_heirs(case: &Case, operation: &Fault, length_ms: impl Fn(&Fault) -> u64) -> Option<Fault> {
+fn stall_remaining_nodes(case: &Case, operation: &Fault, length_ms: impl Fn(&Fault) -> u64) -> Option<Fault> {
     let Fault::Leave { hosts: leaving, returns_empty: true } = operation else { return None };
     let hosts = case.nodes.iter().cloned().map(Target::Host).filter(|node| !leaving.contains(node)).collect();
     Some(Fault::Disk { hosts, trouble: DiskFaultKind::Slow(length_ms(operation) + case.deadline_ms) })

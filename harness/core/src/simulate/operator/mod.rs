@@ -138,7 +138,7 @@ impl Operator {
             }
             Stage::Starting { .. } | Stage::Resizing { .. } => unreachable!("a step ends once"),
         }
-        state.await_restart(step.id, operation.kind, hosts);
+        state.begin_restart(step.id, operation.kind, hosts);
     }
 
     /// Lets the `hosts` of a `leave` step join again. Returns those that must first restart with an empty disk.
@@ -162,7 +162,7 @@ impl Operator {
         let exit_times = hosts.iter().map(|host| (host.clone(), to_millis(now)));
         state.impacts.update(step.id, |impact| impact.exited_ms.extend(exit_times));
         state.announce_new_disks(&hosts, StartReason::Replacement);
-        state.await_restart(step.id, Kind::Addition, &hosts);
+        state.begin_restart(step.id, Kind::Addition, &hosts);
         hosts
     }
 
@@ -226,7 +226,7 @@ impl Operator {
 }
 
 impl State {
-    fn await_restart(&mut self, step_id: u32, kind: Kind, hosts: &[String]) {
+    fn begin_restart(&mut self, step_id: u32, kind: Kind, hosts: &[String]) {
         for host in hosts {
             *self.restarts.entry(host.clone()).or_default() += 1;
         }
