@@ -45,7 +45,9 @@ fn labels_are_whole_and_neither_overlap_nor_leave_the_figure() {
             .map(|rect| [number_after(rect, "=\""), number_after(rect, " y=\""), number_after(rect, " width=\"")])
             .collect();
 
-        assert!(labels.len() > 2 && !figure.contains("…</text>"), "{figure}");
+        let step_count = between(page, "<ol class=\"cause\">", "</ol>").matches("<li>").count();
+        assert!(step_count > 1, "{} has an account of one step", trial.case.system.name);
+        assert!(labels.len() >= step_count.min(3) && !figure.contains("…</text>"), "{figure}");
         for (position, [left, top, label_width]) in labels.iter().enumerate() {
             let overlaps = |[other_left, other_top, other_width]: &[u64; 3]| {
                 top.abs_diff(*other_top) < 16 && *left < other_left + other_width && *other_left < left + label_width

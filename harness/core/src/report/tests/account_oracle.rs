@@ -79,7 +79,7 @@ impl Oracle<'_, '_> {
     /// Returns the times at which the history says that the nemesis stopped a host.
     fn stops(&self, host: &str) -> impl Iterator<Item = Duration> {
         let events = self.context.recording.history.events();
-        let stops = events.filter(|event| matches!(event.f, "crash" | "power-loss" | "amnesia"));
+        let stops = events.filter(|event| matches!(event.f, "crash" | "power-loss" | "amnesia" | "replace"));
         stops.filter(move |event| event.value.to_string().contains(host)).map(|event| event.time)
     }
 

@@ -56,9 +56,13 @@ fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames(
     for (_, trial @ Trial { case, .. }) in &*GALLERY {
         let context = ReportContext::of_trial(trial);
         let verdicts = account_experiment::check(&context, context.account().unwrap()).unwrap();
-        // A job starts after any majority of the votes, several of which can arrive at one instant.
-        let has_votes = case.plan.workload == "job";
-        assert!(has_votes || !verdicts.contains(&account_experiment::Verdict::Substituted), "{}", context.run_label());
+        // A job needs any majority of the votes, and a new disk gets a copy from each peer. These can arrive at one instant.
+        let has_equal_messages = case.plan.workload == "job" || case.families_in_plan().contains(&"replace");
+        assert!(
+            has_equal_messages || !verdicts.contains(&account_experiment::Verdict::Substituted),
+            "{}",
+            context.run_label()
+        );
         experiment_count += verdicts.len();
     }
     assert!(experiment_count > 2 * GALLERY.len(), "only {experiment_count} changes have a cause");

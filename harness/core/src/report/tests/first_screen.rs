@@ -40,7 +40,9 @@ fn assert_is_short_and_complete(GalleryReport { trial, page, summary_labels, .. 
     assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{system_name}");
     let word_count = count_words_above_the_fold(page);
     assert!(word_count <= MAX_WORDS, "{system_name} has {word_count} words before the first fold");
-    assert_eq!(page.matches("<h2").count(), 5, "{system_name}");
+    // The steps of a violation without operations are already in its first chapter.
+    let has_operations = trial.results.evidence().any(|(_, evidence)| !evidence.operations.is_empty());
+    assert_eq!(page.matches("<h2").count(), 4 + usize::from(has_operations), "{system_name}");
     assert!(page.find("<svg").unwrap() < page.find("<table").unwrap(), "{system_name} must start with the timeline");
 }
 

@@ -48,6 +48,9 @@ const MAX_LOGGED_CHARS: usize = 200;
 /// The length of the start of a body that has the name of its request.
 const MAX_NAME_CHARS: usize = 48;
 
+/// The name by which reports know the timer of a request.
+const TIMEOUT_TIMER: &str = "request timeout";
+
 fn log_body(action: &str, peer: &str, body: &Body) {
     log_step(format_args!("{action} {peer}: {:.MAX_LOGGED_CHARS$}", body.get()));
 }
@@ -149,6 +152,7 @@ impl Links {
             Err(_) => {
                 // The connection may be silent or far into its backoff, so the next request opens a new one.
                 self.discard_connection(peer, &connection).await;
+                Parents::of_timer(TIMEOUT_TIMER).resume();
                 Err(CallError::Lost(
                     FailureReason::NoReply(peer.to_string())
                         .sent_as(format!("{peer} did not reply within {timeout:?}")),
@@ -169,6 +173,9 @@ impl Links {
         let result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
         let result = result
             .unwrap_or_else(|_| Err(CallError::unreachable(peer, format!("no link to {peer} within {timeout:?}"))));
+        if result.is_err() && start_time.elapsed() >= timeout {
+            Parents::of_timer(TIMEOUT_TIMER).resume();
+        }
 
         if let (Err(_), Some(recorder)) = (&result, self.net.cause_recorder()) {
             recorder.record_unsent(UnsentRequest {

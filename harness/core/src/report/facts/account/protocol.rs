@@ -48,7 +48,7 @@ fn elections(scene: &Scene<'_, '_>) -> Vec<Fact> {
         for (period, role) in
             replica.roles.iter().filter(|(period, role)| role.is_leader && period.start <= *scene.period.end())
         {
-            let shows_state = scene.period.contains(&period.start) && scene.keys.len() <= 1;
+            let shows_state = scene.period.contains(&period.start) && scene.has_one_item();
             let states = if shows_state { scene.states(replica, period.start) } else { Vec::new() };
             facts.push(Fact { states, ..Fact::new(period.start, &replica.name, FactKind::Elected(role.clone())) });
         }

@@ -200,6 +200,12 @@ impl<'s, 'r> Scene<'s, 'r> {
         self.replicas.iter().flat_map(|replica| &replica.copies)
     }
 
+    /// Returns whether the state of a host is one value or a few log entries, which fit into a sentence.
+    pub(super) fn has_one_item(&self) -> bool {
+        let has_entries = self.replicas.iter().any(|replica| !replica.log.is_empty());
+        self.keys.len() == 1 || self.keys.is_empty() && has_entries
+    }
+
     pub(super) fn names_keys(&self) -> bool {
         let is_used = |key: &&String| self.context.operations.iter().any(|operation| concerns_key(operation, key));
         self.keys.iter().filter(is_used).count() > 1 || self.operations.iter().any(|operation| operation.f() == "txn")

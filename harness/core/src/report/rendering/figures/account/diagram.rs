@@ -13,8 +13,8 @@ use super::labels;
 use super::lanes::{self, Bar, BarKind, Lane};
 use super::rows::{Moment, Phase, RowBuilder, Rows};
 use crate::plan::CLIENTS;
-use crate::report::facts::account::Account;
 use crate::report::facts::account::lineage::CausedMessage;
+use crate::report::facts::account::{Account, FactKind};
 use crate::report::facts::context::ReportContext;
 use crate::report::facts::message_trace::{blockages, target_hosts};
 use crate::report::facts::replicas::overlaps;
@@ -149,6 +149,7 @@ pub(super) fn build<'a>(
     for lane in &lanes {
         builder.add_lane(lane);
     }
+    builder.add_decisions();
     builder.add_cuts();
     builder.add_arrows();
     builder.add_operations();
@@ -245,6 +246,17 @@ impl Builder<'_, '_> {
             self.add_label(moments.start, center, &fault.label, "fault");
             if is_partition {
                 self.add_label(moments.end, center, "healed", "fault");
+            }
+        }
+    }
+
+    /// Labels the decisions of the hosts if the figure has no operations, which would otherwise show their effects.
+    fn add_decisions(&mut self) {
+        let account = self.account;
+        for fact in account.facts.iter().filter(|_| account.operations.is_empty()) {
+            if let (FactKind::Decided(text), Some(x)) = (&fact.kind, self.x_of(&fact.hosts[0])) {
+                let moment = self.add_moment(fact.at, Phase::Change);
+                self.add_label(moment, x, text, "role");
             }
         }
     }
