@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netsplit_checker::models::link::LinkSpec;
 use netsplit_checker::specification::UNSUPPORTED;
 use netsplit_checker::{Linearizable, Value};
-use netsplit_runtime::clients::shortener::{LinkClient, UPSERTS, short_code};
+use netsplit_runtime::clients::shortener::{LinkClient, OVERLAPPING_DELETES, UPSERTS, short_code};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::RngExt;
@@ -17,7 +17,7 @@ use crate::load::KeyDistribution;
 use crate::op::{keys, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::register::write_response_to_value;
-use crate::retarget::{WITHOUT_CLICK, initial_url};
+use crate::retarget::{WITHOUT_CACHE, WITHOUT_CLICK, initial_url};
 use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, quiet, register};
 
 /// The `link-api` workload.
@@ -45,9 +45,6 @@ const COLLIDING_LINKS: [usize; 2] = [54_605, 69_454];
 /// The number of links from the main phase that also get a quiet write.
 const USED_LINKS: usize = 12;
 
-/// The argument of a read that bypasses the caches.
-const WITHOUT_CACHE: &str = "no-cache";
-
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     ROTATION.generate(rng, shape, |rng, key_index, op_count| {
         let url = format!("https://example.com/link/{key_index}");
@@ -74,7 +71,7 @@ fn is_offered(op: &Op, offers: &[Offer]) -> bool {
         "write" => offers.contains(&Offer::Retarget) && !offers.contains(&UPSERTS),
         "cas" => offers.contains(&Offer::CompareAndSet),
         "delete" => offers.contains(&Offer::Delete),
-        "delete-if" => has_with_example_api(Offer::Delete),
+        "delete-if" => has_with_example_api(Offer::Delete) && !offers.contains(&OVERLAPPING_DELETES),
         "write-unless" => has_with_example_api(Offer::CompareAndSet),
         "fenced-cas" => has_with_example_api(Offer::Locks),
         "txn-write" => has_with_example_api(Offer::Transactions),
@@ -83,9 +80,10 @@ fn is_offered(op: &Op, offers: &[Offer]) -> bool {
     }
 }
 
-/// Replaces the requests that a system does not offer with reads.
+/// Replaces the concurrent requests that a system does not offer with reads.
 pub fn restrict(scripts: &mut [Script], offers: &[Offer]) {
-    for planned in scripts.iter_mut().flatten().filter(|planned| !is_offered(&planned.op, offers)) {
+    let is_allowed = |op: &Op| is_offered(op, offers) && !(op.f == "delete" && offers.contains(&OVERLAPPING_DELETES));
+    for planned in scripts.iter_mut().flatten().filter(|planned| !is_allowed(&planned.op)) {
         planned.op = Op::on(planned.op.key(), "read", &[]);
     }
 }

@@ -14,7 +14,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
 use crate::op::{DEFAULT_ROTATION, read_all_keys};
-use crate::retarget::WITHOUT_CLICK;
+use crate::retarget::{WITHOUT_CACHE, WITHOUT_CLICK};
 use crate::{Op, OpResult, Script, Workload, WorkloadShape, http_client, unknown_operation};
 
 /// The `register` workload, which checks each link as a separate register.
@@ -79,6 +79,7 @@ pub(crate) async fn invoke(client: &mut Client, node: &Arc<str>, op: &Op) -> OpR
 async fn read_link(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> OpResult {
     let target = match op.arg(0) {
         WITHOUT_CLICK => client.look(node, op.key()).await?,
+        WITHOUT_CACHE => client.follow_fresh(node, op.key()).await?,
         _ => client.follow(node, op.key()).await?,
     };
     Ok(target.as_deref().map_or(Value::Nil, Value::from))

@@ -32,6 +32,9 @@ pub const RETARGET: Workload = Workload {
 /// The argument of a read that does not count a click.
 pub const WITHOUT_CLICK: &str = "HEAD";
 
+/// The argument of a read that bypasses the caches.
+pub const WITHOUT_CACHE: &str = "no-cache";
+
 /// The percentage of operations that are reads. Disagreement about the order of writes is visible only if several reads
 /// occur between two writes.
 const READS_PERCENT: u32 = 72;

@@ -31,6 +31,8 @@ pub struct Variant {
     pub parameters: Parameters,
     /// See [`Consequences::convergence_time`].
     pub convergence_time: Duration,
+    /// See [`Consequences::cache_lifetime`].
+    pub cache_lifetime: Duration,
     /// See [`Consequences::election_time`].
     pub election_time: Duration,
     /// See [`Consequences::loss_reasons`].
@@ -189,7 +191,7 @@ impl Variant {
             design.parameters.iter().try_for_each(|parameter| check_replicas(parameter, parameters, node_count))?;
         }
         let node_count = node_count.unwrap_or(NodeSettings::RUST_NODES.default_nodes);
-        let Consequences { system, convergence_time, election_time, loss_reasons } = match design {
+        let Consequences { system, convergence_time, cache_lifetime, election_time, loss_reasons } = match design {
             Some(design) => (design.derive)(parameters, node_count)?,
             None if Catalog::linked().systems.iter().any(|system| std::ptr::eq(system, base)) => {
                 Consequences::new(*base)
@@ -210,7 +212,7 @@ impl Variant {
             let about = format!("`{}` with {}", base.name, values.join(", "));
             Box::leak(Box::new(System { name: name.leak(), about: about.leak(), ..system }))
         };
-        Ok(Variant { system, parameters, convergence_time, election_time, loss_reasons })
+        Ok(Variant { system, parameters, convergence_time, cache_lifetime, election_time, loss_reasons })
     }
 
     /// Returns the number of nodes, if the name gives it.

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use latency::Latency;
-use netsplit_campaign::jobs::JobsError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 use netsplit_compare::experiment::example::dir_name;
@@ -30,7 +30,7 @@ use netsplit_core::report::table::Table;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::untrusted::shell_quote;
 use netsplit_programs::config_types::ProgramConfig;
-use progress::with_progress;
+use progress::Progress;
 use systems::Column;
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
@@ -85,7 +85,8 @@ pub(super) struct Arguments {
     /// The output directory of an earlier comparison. Shows the figures that differ from it beyond the noise
     #[arg(long, value_name = "DIR")]
     baseline: Option<PathBuf>,
-    /// Also print all figures and a command for each anomaly, and measure staleness over time, convergence and messages
+    /// Measure every figure of every design, including staleness over time, convergence and messages. Print them all, and a
+    /// command for each anomaly
     #[arg(long)]
     detailed: bool,
     /// Faults to inject: `+` joins the faults of one run, and a comma separates runs [default: partition,crash]
@@ -189,10 +190,13 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8> 
     let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
 
     let jobs = arguments.jobs.count();
-    let profiles = comparison.measure(jobs, staging_dir.path())?;
-    let decisions = comparison.decide(&profiles, jobs)?;
-    let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
+    let mut progress = Progress::new(jobs);
+    let profiles = comparison.measure(&mut progress, staging_dir.path())?;
+    let decisions = comparison.decide(&profiles, &mut progress)?;
+    drop(progress);
+    terminal::print_answer(&profiles, &comparison.settings, &decisions, arguments.detailed);
 
+    let shrunk_anomalies = examples::shrink_all(&profiles, &comparison.study.requirements, jobs)?;
     save_runs(&profiles, staging_dir.path(), out_dir)?;
     let anomalies = examples::write_all(&shrunk_anomalies, out_dir)?;
 
@@ -248,33 +252,61 @@ impl<'a> Comparison<'a> {
         prepare_runs_dir(out_dir, |name| examples::may_write(&out_dir.join(name), &labels))
     }
 
-    /// Runs the experiments, and saves all histories in `runs_dir`.
-    fn measure(&self, jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>> {
-        let mut profiles = Vec::new();
-        for (column, experiment) in self.experiments.iter().enumerate() {
-            let label = experiment.label();
-            let save = |run: usize, history: &History| {
-                let mut bytes = Vec::new();
-                formats::write(Format::Jsonl, history, &mut bytes)?;
-                fs::write(runs_dir.join(history_file(column, label, run)), bytes)
-            };
-            let investigation = Investigation { experiment, requirements: &self.study.requirements, save: &save };
+    /// Runs the experiments, and saves all histories in `runs_dir`. In a study, only the best designs get every run.
+    fn measure(&self, progress: &mut Progress, runs_dir: &Path) -> Result<Vec<Profile>> {
+        let requirements = &self.study.requirements;
+        let has_chosen_seeds = self.has_chosen_seeds();
+        let needs_every_run = requirements.is_empty() || self.arguments.detailed || self.baseline.is_some();
 
-            let heading = format!("[{}/{}] Running {label}", column + 1, self.experiments.len());
-            let result = with_progress(&heading, jobs, |jobs| investigation.measure(self.has_chosen_seeds(), jobs));
-            profiles.push(result.map_err(|error| self.describe_failure(error, label))?);
+        let mut profiles = Vec::new();
+        for column in 0..self.experiments.len() {
+            profiles.push(self.investigate(column, "", progress, runs_dir, |investigation, jobs| {
+                if needs_every_run {
+                    investigation.measure(has_chosen_seeds, jobs)
+                } else {
+                    investigation.measure_required(has_chosen_seeds, jobs)
+                }
+            })?);
+        }
+
+        while let Some(column) = study::unfinished_finalist(&profiles, requirements) {
+            self.investigate(column, "the rest of ", progress, runs_dir, |investigation, jobs| {
+                investigation.finish(&mut profiles[column], has_chosen_seeds, jobs)
+            })?;
         }
         Ok(profiles)
     }
 
+    /// Calls `work` for the design in `column`. The progress shows its label after `prefix`.
+    fn investigate<T>(
+        &self,
+        column: usize,
+        prefix: &str,
+        progress: &mut Progress,
+        runs_dir: &Path,
+        work: impl FnOnce(&Investigation<'_>, &Jobs<'_>) -> Result<T, JobsError<MeasureError>>,
+    ) -> Result<T> {
+        let experiment = &self.experiments[column];
+        let label = experiment.label();
+        let save = |run: usize, history: &History| {
+            let mut bytes = Vec::new();
+            formats::write(Format::Jsonl, history, &mut bytes)?;
+            fs::write(runs_dir.join(history_file(column, label, run)), bytes)
+        };
+
+        let investigation = Investigation { experiment, requirements: &self.study.requirements, save: &save };
+        let result = progress.step(&format!("{prefix}{label}"), |jobs| work(&investigation, jobs));
+        result.map_err(|error| self.describe_failure(error, label))
+    }
+
     /// Decides about each design. If all miss a requirement, looks for a repair.
-    fn decide(&self, profiles: &[Profile], jobs: usize) -> Result<Vec<Decision>> {
+    fn decide(&self, profiles: &[Profile], progress: &mut Progress) -> Result<Vec<Decision>> {
         let requirements = &self.study.requirements;
         let mut decisions = study::decide(&profiles.iter().map(Scorecard::new).collect::<Vec<_>>(), requirements);
 
         let best_status = decisions.iter().map(|decision| decision.status).min();
         if best_status == Some(Status::Missed) && !self.has_chosen_seeds() {
-            let result = with_progress("Trying other parameters", jobs, |jobs| {
+            let result = progress.step("other parameters", |jobs| {
                 study::find_repair(profiles, &mut decisions, &self.settings, requirements, jobs)
             });
             result.map_err(|error| self.describe_failure(error, "other parameters"))?;
@@ -323,7 +355,7 @@ impl<'a> Comparison<'a> {
         TABLE_FILES.iter().zip(&contents).try_for_each(|(name, text)| write_file(&out_dir.join(name), text))
     }
 
-    /// Prints the outcome as JSON or as text, depending on the output mode.
+    /// Prints the outcome as JSON, or the text that follows the answer, depending on the output mode.
     fn print(&self, outcome: &Outcome) {
         emit_json_rows("compare", &outcome.results_table);
         if self.settings.is_detailed {
@@ -336,7 +368,7 @@ impl<'a> Comparison<'a> {
             emit_json("change", change);
         }
 
-        terminal::print_results(&outcome.profiles, &self.settings, &outcome.conclusions(), self.arguments.detailed);
+        terminal::print_rest(&outcome.profiles, &self.settings, &outcome.conclusions(), self.arguments.detailed);
         print_info(&format!("Charts and details: {}", self.arguments.out.join(PAGE_FILE).display()));
         if let Some(command) = self.next_command(outcome).filter(|_| outcome.decisions.is_empty()) {
             print_info(&format!("Try next: {command}"));

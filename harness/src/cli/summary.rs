@@ -174,7 +174,8 @@ impl Summary<'_> {
         }
         if !assessment.faults.is_empty() {
             let pause = self.finished_runs.iter().map(|run| run.longest_pause).max().unwrap_or_default();
-            rows.push(("Longest pause".to_owned(), format!("{:.2} s", pause.as_secs_f64())));
+            let text = if pause.is_zero() { "none".to_owned() } else { format!("{:.2} s", pause.as_secs_f64()) };
+            rows.push(("Longest pause".to_owned(), text));
         }
         print_rows(&rows);
 

@@ -15,6 +15,7 @@ use netsplit_runtime::node::disk::Disk;
 use netsplit_runtime::node::lifecycle::Lifecycle;
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::node::skipped_time::SkippedTime;
 use netsplit_runtime::system::System;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
@@ -59,6 +60,7 @@ pub(crate) fn run(
         id: name.clone(),
         peers: layout.node_names().into_iter().filter(|peer| peer != name).collect(),
         cookie: cookie.into(),
+        skipped_time: SkippedTime::default(),
         parameters: variant.map_or_default(|variant| variant.parameters),
         rng: labeled_rng(random_seed(), name),
         disk: Disk::new(Arc::new(disk)),

@@ -168,6 +168,7 @@ impl Scenario {
             length_ms,
             quiet_ms: 100,
             retries_requests: false,
+            past_traffic: None,
             ..base_case.plan.clone()
         };
         base_case.with_plan(plan).expect("the plan is valid")

@@ -1,6 +1,8 @@
 //! Tests `netsplit compare` through the command line.
 
+mod conditions;
 mod oracle;
+mod outputs;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -34,7 +36,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     let output = run_expecting_exit(0, netsplit().arg("compare").current_dir(&dir));
     assert!(output.stdout.lines().all(|line| line.chars().count() <= 80), "{}", output.stdout);
     assert!(output.combined_output().lines().count() <= 30, "{}", output.combined_output());
-    assert!(output.stderr.contains("[5/5] Running crdt"), "{}", output.stderr);
+    assert!(output.stderr == "Running ping-pong, redis, quorum, raft, crdt\n", "{}", output.stderr);
 
     let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md")).unwrap();
     for line in output.stdout.lines().take_while(|line| !line.starts_with("Charts")) {
@@ -48,10 +50,20 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     assert_matches_oracle(&out_dir, &read_detailed_table(&out_dir));
     let screen = parse_table(&output.stdout);
     assert_screen_matches_oracle(&out_dir, &screen);
+    outputs::assert_files_match_screen(&out_dir, &screen);
     let sides =
         ["redis", "quorum", "raft", "crdt"].map(|system| &*screen[&(system.into(), "Up in a partition".into())]);
     assert_eq!(screen[&("crdt".into(), "Lost writes".into())], "by host loss, races, clock skew");
-    assert_eq!(screen[&("redis".into(), "Lost writes".into())], "none unless Redis is lost");
+    for label in ["Lost writes", "Stale reads", "Alias given twice", "Creator gets 404", "Takedown delay"] {
+        let cell = |system: &str| &screen[&(system.into(), label.into())];
+        assert!(
+            cell("redis").ends_with(" unless Redis is lost") && ["none", "never"].contains(&&**cell("raft")),
+            "{label}"
+        );
+    }
+    assert!(screen[&("crdt".into(), "Creator gets 404".into())].ends_with("% without faults"));
+    assert!(screen[&("crdt".into(), "Takedown delay".into())].ends_with(" s; unbounded in a partition"));
+    assert_eq!(screen[&("quorum".into(), "Takedown delay".into())], "none");
     let losses = ["redis", "quorum", "raft", "crdt"]
         .map(|system| screen[&(system.into(), "Hosts replaced".into())].split(';').next().unwrap());
     assert_eq!(losses, ["loses old writes", "no loss", "no loss", "loses new writes"]);
@@ -112,12 +124,18 @@ fn compare(arguments: &str) -> (tempfile::TempDir, Cells) {
 /// Reads the table that `--detailed` prints from the page, which has it without the further runs of that flag.
 fn read_detailed_table(out_dir: &Path) -> Cells {
     let page = std::fs::read_to_string(out_dir.join("compare.html")).expect("the page exists");
-    let details = page.split_once("id=\"figures\"").and_then(|(_, rest)| rest.split_once("</table>"));
-    let text = |cell: &str| cell.split(['>', '<']).nth(1).unwrap_or_default().to_owned();
+    read_first_table(page.split_once("id=\"figures\"").expect("the page has the table").1)
+}
+
+/// Reads the first table of some HTML, without the evidence below each cell.
+fn read_first_table(html: &str) -> Cells {
+    let table = html.split_once("<table>").and_then(|(_, rest)| rest.split_once("</table>"));
+    let text = |cell: &str| {
+        let mut texts = cell.split('<').filter_map(|tag| tag.split_once('>')).map(|(_, text)| text);
+        texts.find(|text| !text.is_empty()).unwrap_or_default().to_owned()
+    };
     let to_cells = |row: &str| row.split("<t").skip(1).filter(|tag| !tag.starts_with("body")).map(text).collect();
-    to_cells_by_system(
-        &details.expect("the page has the table").0.split("<tr>").skip(1).map(to_cells).collect::<Vec<_>>(),
-    )
+    to_cells_by_system(&table.expect("the HTML has a table").0.split("<tr>").skip(1).map(to_cells).collect::<Vec<_>>())
 }
 
 /// Reads the first table of `stdout`, and joins the lines of each cell.
@@ -156,9 +174,10 @@ fn assert_screen_matches_oracle(out_dir: &Path, screen: &Cells) {
         let expected = oracle::recompute(&out_dir.join("compare-runs"), system, true);
         let cell = |label: &str| &*screen[&(system.into(), label.into())];
 
+        let absence = if system == "redis" { "none unless Redis is lost" } else { "none" };
         let tenths = expected.stale_age_ns.map(|age_ns| age_ns.div_ceil(100_000_000));
         let age = tenths.map(|tenths| format!("{}.{} s; unbounded in a partition", tenths / 10, tenths % 10));
-        assert_eq!(cell("Stale reads"), age.as_deref().unwrap_or("none"), "{system}");
+        assert_eq!(cell("Stale reads"), age.as_deref().unwrap_or(absence), "{system}");
 
         let has_duplicates = expected.numbers.get("aliases_duplicated").is_some_and(|count| *count > 0.0);
         assert_eq!(cell("Alias given twice").starts_with("if claims race"), has_duplicates, "{system}");
@@ -167,7 +186,7 @@ fn assert_screen_matches_oracle(out_dir: &Path, screen: &Cells) {
             assert_eq!(cell(label), format!("{} ms", expected.numbers[column]), "{system}");
         }
         let click = format!("{} ms", expected.numbers["click_p50_ms"]);
-        assert_eq!(cell("Read + click"), if system == "quorum" { "not offered" } else { &click }, "{system}");
+        assert_eq!(cell("Click (median)"), if system == "quorum" { "not offered" } else { &click }, "{system}");
     }
 }
 
@@ -320,6 +339,9 @@ fn a_write_that_loses_to_a_failed_write_just_after_a_partition_is_found() {
 fn a_named_fault_hits_the_only_host_that_has_data() {
     let screen = screen_of("redis --nodes 3 --nemeses amnesia --seeds 0..1");
     assert!(screen[&("redis".into(), "amnesia".into())].contains("loses writes"), "{screen:?}");
+    for label in ["Lost writes", "Alias given twice"] {
+        assert_eq!(screen[&("redis".into(), label.into())], "by disk loss (amnesia)");
+    }
 }
 
 #[test]
@@ -340,7 +362,9 @@ fn the_detailed_output_adds_the_counts_and_the_commands_to_the_screen() {
     let dir = tempfile::tempdir().unwrap();
     let arguments = "compare redis-failover --nodes 3 --nemeses none --seeds 0..1 --detailed --out .".split(' ');
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
-    assert_eq!(parse_table(&output), read_detailed_table(dir.path()));
+    let (answer, details) = output.split_once("All figures").unwrap();
+    assert!(answer.starts_with("A link shortener on 3 nodes"), "{output}");
+    assert_eq!(parse_table(details), read_detailed_table(dir.path()));
     assert!(output.contains("async batches") && output.contains("netsplit explain "), "{output}");
     let page = std::fs::read_to_string(dir.path().join("compare.html")).unwrap();
     assert!(page.matches("class=\"mark lost-write\" d=\"M").count() > 1, "only the legend has a lost write");

@@ -1,9 +1,12 @@
 //! Tests `netsplit compare --study` against figures that are computed on paper.
 
+mod caches;
 mod decisions;
 mod limits;
+mod links;
 mod quorums;
 mod situations;
+mod skipped_runs;
 mod staleness;
 
 use std::collections::BTreeMap;
@@ -132,7 +135,11 @@ fn latencies_losses_and_decisions_equal_the_figures_on_paper() {
         "quorum:r=1:w=2:versions=timestamp",
         "quorum:r=1:w=3",
     ];
-    let results = Results::of_study(&format!("systems = {systems:?}{DEPLOYMENT}"), 1);
+    let results = Results::with_arguments(
+        &format!("systems = {systems:?}{DEPLOYMENT}"),
+        "--study study.toml --duration 2s --detailed",
+        1,
+    );
     for system in systems {
         for (region, name) in REGIONS.into_iter().enumerate() {
             let nearest_region = region.min(2);

@@ -15,6 +15,7 @@ use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::lifecycle::Lifecycle;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::node::skipped_time::SkippedTime;
 use netsplit_runtime::redis::aof::TornTransactionPolicy;
 use netsplit_runtime::redis::{AppendFsync, EmbeddedRedis, host};
 use netsplit_runtime::system::parameters::Parameters;
@@ -148,6 +149,7 @@ fn start_node(
             id: id.clone(),
             peers: peers.clone(),
             cookie: cookie.into(),
+            skipped_time: SkippedTime::default(),
             parameters: Parameters::DEFAULTS,
             rng: labeled_rng(start_count.get(), &id),
             disk: disk.disk(),

@@ -158,6 +158,8 @@ pub struct QuorumSizes {
 pub struct Annotations {
     /// The quorum sizes, if the system is a quorum register.
     pub quorum_sizes: Option<QuorumSizes>,
+    /// The time of each lookup in a node's cache, and whether it found a fresh entry.
+    pub cache_lookups: Vec<(Duration, bool)>,
     /// The classified errors, keyed by the `error` field of history events.
     pub errors: BTreeMap<String, ErrorDetails>,
     /// The reasons behind the texts of errors.

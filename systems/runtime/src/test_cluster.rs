@@ -19,6 +19,7 @@ use crate::node::lifecycle::Lifecycle;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
 use crate::node::rng::labeled_rng;
+use crate::node::skipped_time::SkippedTime;
 use crate::node::{Node, NodeError, NodeFuture};
 use crate::system::parameters::Parameters;
 
@@ -40,6 +41,7 @@ pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
         id: name.into(),
         peers: Vec::new(),
         cookie: "cookie".into(),
+        skipped_time: SkippedTime::default(),
         parameters: Parameters::DEFAULTS,
         rng: labeled_rng(1, name),
         disk: disk.disk(),

@@ -32,10 +32,12 @@ pub(crate) const ROUNDS: [Range<usize>; 3] =
 /// Returns whether `source` repeats a whole run of this seed.
 fn includes(source: Source, Run { scenario, seed, .. }: &Run, settings: &ComparisonSettings) -> bool {
     let is_included = match source {
-        Source::Workload => [Scenario::HEALTHY, Scenario::Probe(Probe::Redirects)].contains(scenario),
+        Source::Workload => *scenario == Scenario::HEALTHY,
+        Source::Redirects => [Scenario::HEALTHY, Scenario::Probe(Probe::Redirects)].contains(scenario),
         Source::Staleness => *scenario == Scenario::Probe(Probe::Staleness),
         Source::OwnWrites => matches!(scenario, Scenario::Probe(Probe::OwnWrites { .. })),
         Source::Convergence => matches!(scenario, Scenario::Probe(Probe::Convergence { .. })),
+        Source::NewLinks | Source::Takedowns => scenario.probes_links_in(&Situation::Healthy),
         Source::Partitions => scenario.belongs_to(&Situation::Partition),
         Source::Faults => {
             matches!(scenario.situation(), Some(Situation::Partition | Situation::Nemesis(_)))
@@ -92,7 +94,9 @@ impl Experiment {
         };
         let is_wanted = |run: &Run| sources.iter().any(|source| includes(*source, run, &self.settings));
         let (mut runs, mut others): (Vec<Run>, Vec<Run>) = self.runs_of_seed(seed).into_iter().partition(is_wanted);
-        runs.retain(|run| !is_done(run, false));
+        // A kind of run that the first seed has skipped gets no samples either.
+        let is_skipped = |run: &Run| profile.skipped_runs.iter().any(|skipped| skipped.scenario == run.scenario);
+        runs.retain(|run| !is_done(run, false) && !is_skipped(run));
         others.retain(|run| needs_failover(sources, &run.scenario) && !is_done(run, true));
 
         let failovers = profile.observations.iter().filter_map(failover);

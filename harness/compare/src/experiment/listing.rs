@@ -10,6 +10,7 @@ use netsplit_runtime::system::Offer;
 use super::Experiment;
 use super::seeds::{Group, HEALTHY_RUNS};
 use crate::inputs::{Operation, Situation, has_registers};
+use crate::metrics::anomaly::STALE_READ;
 use crate::plans::probes::session_regions;
 use crate::plans::situations::fallible_hosts;
 use crate::plans::{Probe, Run, Scenario};
@@ -97,7 +98,7 @@ impl Experiment {
                 };
                 hosts.iter().enumerate().flat_map(pairs_from).collect()
             }
-            Situation::Nemesis(_) => [vec![Vec::new()], self.kinds_of_hosts(situation)].concat(),
+            Situation::Nemesis(_) => [vec![Vec::new()], self.targets(situation)].concat(),
             Situation::Operation(operation) if self.measures(*operation) => vec![Vec::new()],
             Situation::Schedule(_) => vec![Vec::new()],
             Situation::Healthy | Situation::RegionLoss | Situation::PowerLoss | Situation::Operation(_) => Vec::new(),
@@ -121,11 +122,13 @@ impl Experiment {
             && (is_default && self.settings.traffic.is_none() || self.settings.names(&Situation::Operation(operation)))
     }
 
-    /// Returns one host of each kind, if the user named a nemesis that chooses among several kinds of hosts.
-    fn kinds_of_hosts(&self, situation: &Situation) -> Vec<Vec<String>> {
+    /// Returns the hosts at which a nemesis is aimed. One that the user named hits every host of a simulated design. Otherwise,
+    /// it hits one host of each kind, if there are several kinds.
+    fn targets(&self, situation: &Situation) -> Vec<Vec<String>> {
         let aimed_at = |hosts: Vec<String>| Scenario::Situation(situation.clone(), hosts);
+        let is_named = self.settings.names(situation) && !self.compared_system.is_real();
         let supporting_hosts = self.supporting_hosts();
-        if supporting_hosts.is_empty() || !aimed_at(Vec::new()).is_in_table(&self.settings) {
+        if supporting_hosts.is_empty() && !is_named || !aimed_at(Vec::new()).is_in_table(&self.settings) {
             return Vec::new();
         }
 
@@ -135,8 +138,9 @@ impl Experiment {
             let case = run.plan(&self.compared_system, &self.settings);
             case.is_ok_and(|case| case.schedule.iter().any(|step| step.fault.resolve_targets(None) == *hosts))
         };
-        let first_node = self.placement.nodes.iter().take(1).map(|(node, _)| node.clone());
-        first_node.chain(supporting_hosts).map(|host| vec![host]).filter(can_hit).collect()
+        let nodes =
+            self.placement.nodes.iter().take(if is_named { usize::MAX } else { 1 }).map(|(node, _)| node.clone());
+        nodes.chain(supporting_hosts).map(|host| vec![host]).filter(can_hit).collect()
     }
 
     /// Returns the hosts that serve no clients, such as a database.
@@ -190,8 +194,18 @@ impl Experiment {
     fn probes(&self) -> Vec<(Group, Probe)> {
         let mut probes = Vec::new();
         let counts_clicks = self.compared_system.system.offers.contains(&Offer::Count);
-        if self.settings.traffic.is_some() && self.compared_system.is_shortener() && counts_clicks {
+        let has_reads = self.settings.traffic.is_some_and(|traffic| traffic.reads > 0.0);
+        if has_reads && self.compared_system.is_shortener() && counts_clicks {
             probes.extend((0..HEALTHY_RUNS).map(|number| (Group::Healthy(number), Probe::Redirects)));
+        }
+
+        if self.compared_system.is_shortener() {
+            // The search looks for the stale reads of a real program, whose runs are expensive.
+            let may_be_stale =
+                !self.compared_system.is_real() && !self.compared_system.rules_out(STALE_READ, "partition");
+            let mut minorities = vec![Vec::new()];
+            minorities.extend(self.minorities().into_iter().filter(|_| may_be_stale || self.settings.is_detailed));
+            probes.extend(minorities.into_iter().map(|minority| (Group::Links, Probe::Links { minority })));
         }
 
         if self.settings.is_detailed {

@@ -38,6 +38,7 @@ use crate::plan::{BadConfig, Config, to_millis};
 use crate::plans::{Run, Scenario};
 use crate::simulate::SimulationError;
 use crate::table::Profile;
+pub(crate) use search::Goal;
 
 /// The factor by which a fault is extended if a system with unknown timeouts has not failed over in time.
 const EXTENSION: u32 = 4;
@@ -136,7 +137,13 @@ impl Experiment {
 
     /// Executes the runs, and passes the number and the history of each run to `save`.
     pub fn run(&self, jobs: &Jobs<'_>, save: Save<'_>) -> Result<Profile, JobsError<MeasureError>> {
-        let mut profile = Profile {
+        let mut profile = self.empty_profile();
+        self.add_runs(&mut profile, &self.runs, jobs, save)?;
+        Ok(profile)
+    }
+
+    pub(crate) fn empty_profile(&self) -> Profile {
+        Profile {
             compared_system: self.compared_system.clone(),
             settings: self.settings.clone(),
             workload: self.sample.workload.name,
@@ -145,14 +152,9 @@ impl Experiment {
             placement: self.placement.clone(),
             searched: Placements::default(),
             observations: Vec::new(),
-        };
-        self.add_runs(&mut profile, &self.runs, jobs, save)?;
-
-        // A fault can hide the symptoms of a wrong setup, which would then look like anomalies.
-        if profile.healthy_runs().map(|run| run.verdict == Some(Overall::Vacuous)).min() == Some(true) {
-            profile.observations.iter_mut().for_each(Observation::discard);
+            skipped_runs: Vec::new(),
+            has_skipped_search: false,
         }
-        Ok(profile)
     }
 
     /// Executes further runs, and adds them to `profile`.
@@ -174,6 +176,11 @@ impl Experiment {
         })?;
 
         profile.observations.extend(observations);
+
+        // A fault can hide the symptoms of a wrong setup, which would then look like anomalies.
+        if profile.healthy_runs().map(|run| run.verdict == Some(Overall::Vacuous)).min() == Some(true) {
+            profile.observations.iter_mut().for_each(Observation::discard);
+        }
         Ok(())
     }
 

@@ -9,6 +9,7 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_core::exhaustive::placements::{Placements, supported_families};
 use netsplit_core::exhaustive::{Attempt, Search, Write};
 use netsplit_core::plan::default_mix::rotated_workloads;
+use netsplit_nemesis::family::Family;
 use netsplit_nemesis::{Fault, NONE};
 
 use super::seeds::Group;
@@ -25,22 +26,38 @@ use crate::table::sightings::{Cause, Sightings};
 /// The most runs of one family between two looks at the results. The number of jobs therefore changes nothing.
 const MAX_BATCH: usize = 8;
 
+/// The same, if one example can end the search.
+const MAX_BATCH_FOR_EXAMPLE: usize = 2;
+
+/// What a search looks for.
+#[derive(Clone, Copy)]
+pub(crate) enum Goal<'a> {
+    /// An example of each anomaly under each fault family. The families advance together.
+    EveryFamily,
+    /// Examples with which the profile satisfies this condition. The families come one after another, starting with the partitions, which
+    /// reveal the most. A search that reaches this goal early counts as skipped.
+    Until(&'a dyn Fn(&Profile) -> bool),
+}
+
 impl Experiment {
     /// Searches the design with the first seed of `profile`, and adds the examples to it.
     pub(crate) fn search(
         &self,
         profile: &mut Profile,
+        goal: Goal<'_>,
         jobs: &Jobs<'_>,
         save: Save<'_>,
     ) -> Result<(), JobsError<MeasureError>> {
+        profile.has_skipped_search = false;
         // A wrong setup would look like an anomaly.
         if profile.claim().is_none() {
             return Ok(());
         }
 
         let families = self.families();
-        profile.searched = Placements::new(&self.sample, &families);
+        let mut searched = Placements::new(&self.sample, &families);
         if families.iter().chain([&NONE.name]).all(|family| open_anomalies(profile, family).is_empty()) {
+            profile.searched = searched;
             return Ok(());
         }
 
@@ -54,7 +71,7 @@ impl Experiment {
         let total = queues.values().flatten().count() as u64;
         let silent_jobs = Jobs { progress: &|_, _| (), ..*jobs };
         let mut batch_size = 1;
-        while let Some(batch) = next_batch(profile, &mut queues, batch_size) {
+        while let Some(batch) = next_batch(profile, &mut queues, goal, batch_size) {
             let results = silent_jobs.try_map(&batch, |attempt| {
                 let case = search.plan(*attempt)?;
                 let run = Run::new(Scenario::Placement(Box::new(case.plan)), case.workload.name, seed, seed);
@@ -63,9 +80,9 @@ impl Experiment {
 
             for (Attempt { fault, .. }, (observation, history)) in batch.iter().zip(results) {
                 if !matches!(observation.verdict, None | Some(Overall::Valid | Overall::Invalid)) {
-                    let count = profile.searched.faults.len();
-                    profile.searched.faults.retain(|other| fault.is_some_and(|fault| fault != other));
-                    profile.searched.left_out += (count - profile.searched.faults.len()) as u128;
+                    let count = searched.faults.len();
+                    searched.faults.retain(|other| fault.is_some_and(|fault| fault != other));
+                    searched.left_out += (count - searched.faults.len()) as u128;
                 }
                 if is_new(profile, &observation) {
                     save(profile.observations.len(), &history).map_err(MeasureError::from)?;
@@ -73,12 +90,19 @@ impl Experiment {
                 }
             }
 
+            if let Goal::Until(is_enough) = goal
+                && is_enough(profile)
+            {
+                profile.has_skipped_search = true;
+                return Ok(());
+            }
             batch_size = MAX_BATCH.min(2 * batch_size);
             (jobs.progress)(total - queues.values().flatten().count() as u64, total);
         }
 
+        profile.searched = searched;
         let is_measured = !profile.runs_in(Situation::PowerLoss).list.is_empty();
-        if Sightings::new(profile, LOST_WRITE).occurs_with(Cause::PowerLoss) && !is_measured {
+        if Sightings::new(profile, LOST_WRITE).occurs_with(&Cause::PowerLoss) && !is_measured {
             let runs: Vec<Run> =
                 self.power_losses().map(|scenario| self.to_run(Group::PowerLoss, scenario, seed)).collect();
             self.add_runs(profile, &runs, &silent_jobs, save)?;
@@ -93,7 +117,11 @@ impl Experiment {
             let is_named = self.settings.names(&Situation::from_name(family));
             is_named || system.system.claim_under(&[family]).is_some() || system.is_shortener() && !system.is_real()
         };
-        supported_families(&self.sample).filter(is_relevant).collect()
+        let mut families: Vec<&str> = supported_families(&self.sample).filter(is_relevant).collect();
+
+        let amnesia = Family::Amnesia.name();
+        families.extend(self.settings.names(&Situation::from_name(amnesia)).then_some(amnesia));
+        families
     }
 
     fn prepare_search(&self, seed: u64, families: &[&str]) -> Result<Search, MeasureError> {
@@ -120,7 +148,7 @@ fn open_anomalies(profile: &Profile, family: &str) -> Vec<&'static str> {
     let is_open = |anomaly: &&str| {
         let sightings = Sightings::new(profile, anomaly);
         let has_example =
-            sightings.occurs_with(Cause::of_fault(family)) || family == NONE.name && sightings.has(Cause::Race);
+            sightings.occurs_with(&Cause::of_fault(family)) || family == NONE.name && sightings.has(&Cause::Race);
         !has_example && !system.rules_out(anomaly, family)
     };
     let mut anomalies: Vec<&str> = [LOST_WRITE, STALE_READ, DUPLICATE_ALIAS].into_iter().filter(is_open).collect();
@@ -132,10 +160,12 @@ fn open_anomalies(profile: &Profile, family: &str) -> Vec<&'static str> {
     anomalies
 }
 
-/// Takes the next useful runs of each family. Those without a fault come first, because their examples end other searches.
+/// Takes the next useful runs. In a search of every family, those without a fault come first, because their examples end the
+/// other searches.
 fn next_batch<'s>(
     profile: &Profile,
     queues: &mut BTreeMap<&str, VecDeque<Attempt<'s>>>,
+    goal: Goal<'_>,
     size: usize,
 ) -> Option<Vec<Attempt<'s>>> {
     for (family, queue) in queues.iter_mut() {
@@ -146,6 +176,11 @@ fn next_batch<'s>(
         }
     }
     queues.retain(|_, queue| !queue.is_empty());
+
+    if let Goal::Until(_) = goal {
+        let (_, queue) = queues.iter_mut().min_by_key(|(family, _)| **family != Family::Partition.name())?;
+        return Some(queue.drain(..MAX_BATCH_FOR_EXAMPLE.min(queue.len())).collect());
+    }
 
     let take = |queue: &mut VecDeque<Attempt<'s>>| queue.drain(..size.min(queue.len())).collect::<Vec<_>>();
     let batch = queues.get_mut(NONE.name).map(take).unwrap_or_else(|| queues.values_mut().flat_map(take).collect());

@@ -21,6 +21,7 @@ pub(super) enum Group {
     OwnWrites,
     Convergence,
     Operations,
+    Links,
 }
 
 impl Group {
@@ -37,6 +38,7 @@ impl Group {
             Group::OwnWrites => STRIDE - 3,
             Group::Convergence => STRIDE - 4,
             Group::Operations => STRIDE - 5,
+            Group::Links => STRIDE - 6,
         };
         seed * STRIDE as u64 + position as u64
     }

@@ -123,7 +123,7 @@ fn search(system: &str, nodes: usize) -> Profile {
     let experiment = plan(system, &ComparisonSettings { nodes: Some(nodes), ..ComparisonSettings::default() })
         .filter(|run| run.plan_seed == 0);
     let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
-    experiment.search(&mut profile, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    experiment.search(&mut profile, Goal::EveryFamily, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
     profile
 }
 

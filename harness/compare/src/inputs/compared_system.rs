@@ -21,11 +21,6 @@ pub(crate) fn has_registers(workload: &Workload) -> bool {
     workload.name == RETARGET.name || workload.needs.contains(&REGISTERS)
 }
 
-/// Returns whether the nodes of a design cache the links of a Redis server.
-pub(crate) fn has_cache(variant: &Variant) -> bool {
-    variant.system.redis.is_some() && !variant.convergence_time.is_zero()
-}
-
 /// A system to compare.
 #[derive(Clone)]
 pub struct ComparedSystem {

@@ -7,7 +7,7 @@ pub(crate) mod situation;
 mod traffic;
 
 pub use compared_system::ComparedSystem;
-pub(crate) use compared_system::{has_cache, has_registers};
+pub(crate) use compared_system::has_registers;
 pub use regions::Regions;
 pub use settings::ComparisonSettings;
 pub use situation::{NamedSituation, Operation, Situation};

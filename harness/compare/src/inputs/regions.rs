@@ -93,6 +93,11 @@ impl Regions {
         self.list.iter().map(|region| region.clients).sum()
     }
 
+    /// Returns the share of the requests that come from `region`.
+    pub(crate) fn client_share(&self, region: usize) -> f64 {
+        f64::from(self.list[region].clients) / f64::from(self.client_count())
+    }
+
     /// Returns the region of a client, when the clients are numbered region by region.
     pub(crate) fn region_of_client(&self, client: u64) -> usize {
         let mut clients_so_far = 0;

@@ -38,9 +38,19 @@ impl Popularity {
         Popularity { cumulative_weights: (1..=traffic.keys).map(accumulate).collect() }
     }
 
+    /// Returns the share of the requests that go to the key with this rank.
+    pub(crate) fn share(&self, rank: usize) -> f64 {
+        let weight_before = rank.checked_sub(1).map_or(0.0, |previous| self.cumulative_weights[previous]);
+        (self.cumulative_weights[rank] - weight_before) / self.total_weight()
+    }
+
+    fn total_weight(&self) -> f64 {
+        *self.cumulative_weights.last().expect("a workload has a key")
+    }
+
     /// Returns the rank of a random key.
     pub(crate) fn choose(&self, rng: &mut ChaCha8Rng) -> usize {
-        let position = rng.random_range(0.0..*self.cumulative_weights.last().expect("a workload has a key"));
+        let position = rng.random_range(0.0..self.total_weight());
         self.cumulative_weights.partition_point(|weight| *weight <= position)
     }
 }

@@ -7,7 +7,7 @@
 //! | `streams`, `stream` | Group the requests, and measure the served share, the latency and the pause of each group. |
 //! | `anomaly`, `claim` | Take the anomalies and the guarantee from the run's assessment. |
 //! | `freshness`, `stale_age`, `loss` | Measure stale reads and lost writes as shares and as times. |
-//! | `staleness`, `convergence`, `cost` | Evaluate the probes, and count the messages. |
+//! | `staleness`, `convergence`, `links`, `cost` | Evaluate the probes, and count the messages. |
 //! | `catch_up` | Measures how long the hosts of an operation need to become ready. |
 //! | `timeline` | Keeps the requests for the charts. |
 
@@ -19,6 +19,7 @@ mod completed_run;
 mod convergence;
 mod cost;
 pub mod freshness;
+mod links;
 mod loss;
 pub(crate) mod observation;
 mod stale_age;

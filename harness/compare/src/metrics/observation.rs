@@ -17,7 +17,7 @@ use super::staleness::{self, AgedRead};
 use super::streams::{self, Pause, StreamId, Streams};
 use super::timeline::Timeline;
 use super::totals::Totals;
-use super::{CompletedRun, catch_up, convergence, stale_age};
+use super::{CompletedRun, catch_up, convergence, links, served_at, stale_age};
 use crate::inputs::has_registers;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
@@ -56,6 +56,11 @@ pub(crate) struct Figures {
     pub(crate) aged_reads: Vec<AgedRead>,
     pub(crate) missed_own_writes: Ratio,
     pub(crate) convergence: Option<Estimate>,
+    pub(crate) missed_new_links: Ratio,
+    /// The longest time for which a deleted link still redirected, in milliseconds.
+    pub(crate) takedown: Option<Estimate>,
+    /// The lookups in the caches after the warm-up that found a fresh entry.
+    pub(crate) cache_hits: Ratio,
 }
 
 impl Figures {
@@ -65,7 +70,8 @@ impl Figures {
         match anomaly {
             LOST_WRITE => self.loss.is_some_and(|loss| loss.count > 0),
             STALE_READ => {
-                is_positive(self.stale_age) || is_positive(self.convergence) || self.missed_own_writes.hits > 0
+                [self.stale_age, self.convergence, self.takedown].into_iter().any(is_positive)
+                    || self.missed_own_writes.hits + self.missed_new_links.hits > 0
             }
             DUPLICATE_ALIAS => self.shares.duplicate_aliases.hits > 0,
             _ => false,
@@ -162,6 +168,10 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
             figures.loss = loss::measure(completed_run, operations, freshness);
             figures.catch_up = catch_up::measure(completed_run.trial).filter(|_| run.scenario.is_operation());
             figures.cost = cost::measure(case, &recording.record, placement);
+
+            let period = streams::after_warm_up(case);
+            let lookups = recording.annotations.cache_lookups.iter().filter(|(time, _)| period.contains(time));
+            figures.cache_hits = lookups.map(|(_, is_hit)| *is_hit).collect();
         }
         Scenario::Probe(Probe::Staleness) => {
             figures.aged_reads = staleness::aged_reads(operations, completed_run.main_phase().end);
@@ -178,6 +188,13 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
         Scenario::Probe(Probe::Convergence { .. }) => {
             figures.convergence =
                 convergence::measure(operations, completed_run.fault_period().end, placement.nodes.len());
+        }
+        Scenario::Probe(Probe::Links { .. }) => {
+            // A partition ends with the main phase.
+            let mut operations = operations.clone();
+            operations.retain(|request| served_at(request).is_none_or(|time| time < completed_run.main_phase().end));
+            figures.missed_new_links = links::missed_new_links(&operations);
+            figures.takedown = links::takedown(&operations);
         }
         Scenario::Probe(Probe::Redirects) => {}
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_core::pause;
 
-use crate::statistics::{Ratio, percentile};
+use crate::statistics::Ratio;
 
 /// The shortest pause that requests at random times can show. Shorter gaps also occur in normal operation.
 pub const RESOLUTION: Duration = Duration::from_millis(500);
@@ -146,17 +146,11 @@ fn downtime(attempts: &[Attempt], window: &Window) -> Option<Downtime> {
     Some(Downtime::Recovered(longest_wait(attempts, window).max(last_failed_at.saturating_sub(start))))
 }
 
-/// Returns the longest time from a request to the next success of any later request, unless the route explains that time.
 fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
-    let mut latencies: Vec<Duration> =
-        sent_in(attempts, &window.measured()).iter().filter_map(Attempt::latency).collect();
-    latencies.sort_unstable();
-    // A new connection doubles the latency.
-    let normal_wait = window.interval + 2 * percentile(&latencies, 90).unwrap_or_default();
-
-    let longest =
-        pause::longest_wait(attempts.iter().map(|attempt| (attempt.sent_at, attempt.served_at)), &window.period);
-    if longest > normal_wait { longest } else { Duration::ZERO }
+    // The steady requests never wait for each other, so those to one node cannot keep the others from being sent.
+    let to_request = |&Attempt { sent_at, served_at, .. }| pause::Request { sent_at, served_at, chosen_node: None };
+    let requests: Vec<_> = attempts.iter().map(to_request).collect();
+    pause::measure(&requests, &window.period, &window.measured(), window.interval)
 }
 
 #[cfg(test)]

@@ -104,11 +104,7 @@ pub(super) fn window(completed_run: &CompletedRun<'_>) -> Option<Window> {
         Scenario::Situation(Situation::Partition, _) if escapes_isolation => return None,
         scenario if scenario.has_long_fault() => completed_run.load_period(),
         Scenario::Situation(..) | Scenario::Probe(Probe::Redirects) => {
-            let windows_ms = results.effects.iter().map(|effect| effect.window_ms);
-            match windows_ms.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) {
-                Some((start_ms, end_ms)) => Duration::from_millis(start_ms)..Duration::from_millis(end_ms),
-                None => after_warm_up(case),
-            }
+            pause::period_of_faults(results).unwrap_or_else(|| after_warm_up(case))
         }
         _ => return None,
     };

@@ -14,10 +14,9 @@ use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level, System};
 use netsplit_systems::shortener::redis::REDIS;
 use netsplit_workloads::set::SET;
 
-use super::planner::MAX_CACHE_FILL_MS;
 use super::{Probe, Scenario};
+use crate::inputs::ComparisonSettings;
 use crate::inputs::regions::{Jitter, Placement};
-use crate::inputs::{ComparisonSettings, has_cache};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, LinkLatency, Plan};
 
@@ -78,12 +77,7 @@ fn generate_reference(case: &Case, config: &Config, system: &'static System) -> 
 fn copy_timing(plan: &mut Plan, reference: &Plan, variant: &Variant) {
     let needed = |own_ms: u64| if variant.parameters.is_empty() { 0 } else { own_ms };
     let unscaled_setup_ms = if plan.setup.is_empty() { 0 } else { plan.start_ms / u64::from(plan.timeout_scale()) };
-    let mut start_ms = reference.start_ms.max(unscaled_setup_ms).max(needed(plan.start_ms));
-    // Without faults, the links of the setup reach the caches at once, however long their lifetime is.
-    if has_cache(variant) {
-        start_ms = start_ms.min(reference.start_ms + MAX_CACHE_FILL_MS * u64::from(plan.timeout_scale()));
-    }
-    plan.move_main_phase(start_ms);
+    plan.move_main_phase(reference.start_ms.max(unscaled_setup_ms).max(needed(plan.start_ms)));
     plan.quiet_ms = reference.quiet_ms.max(needed(plan.quiet_ms));
     plan.recovery_ms = reference.recovery_ms.max(needed(plan.recovery_ms));
     if variant.request_timeout().is_none() {
@@ -100,7 +94,7 @@ pub(super) fn set_links_and_disks(
     settings: &ComparisonSettings,
 ) {
     let reports_times = match scenario {
-        Scenario::Probe(probe) => matches!(probe, Probe::Redirects | Probe::Staleness | Probe::OwnWrites { .. }),
+        Scenario::Probe(_) => scenario.hosts().is_empty(),
         _ => scenario.is_in_table(settings),
     };
 

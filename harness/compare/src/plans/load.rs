@@ -9,7 +9,7 @@ use std::ops::Range;
 use netsplit_workloads::{Op, PlannedOp};
 use rand::RngExt;
 
-use super::planner::{Client, MAX_CACHE_FILL_MS, Planner};
+use super::planner::{Client, Planner};
 use crate::inputs::{ComparisonSettings, Popularity, Traffic};
 use crate::plan::to_millis;
 use crate::statistics::{to_f64, to_u64};
@@ -39,20 +39,18 @@ pub(super) struct Load<'p, 'a> {
     planner: &'p mut Planner<'a>,
     popularity: Option<Popularity>,
     numbers: BTreeMap<Key, usize>,
-}
-
-/// Returns how long the requests must run before a fault. Only a study's workload can fill a cache.
-pub(super) fn warm_up_ms(planner: &Planner<'_>) -> u64 {
-    to_millis(planner.settings.warm_up()) + cache_fill_ms(planner)
-}
-
-pub(super) fn cache_fill_ms(planner: &Planner<'_>) -> u64 {
-    planner.settings.traffic.map_or(0, |_| planner.convergence_ms().min(MAX_CACHE_FILL_MS))
+    /// Whether the reads of a study's workload are redirects, which count a click.
+    has_clicks: bool,
 }
 
 impl<'p, 'a> Load<'p, 'a> {
     pub(super) fn new(planner: &'p mut Planner<'a>) -> Load<'p, 'a> {
-        Load { popularity: planner.settings.traffic.map(Popularity::new), planner, numbers: BTreeMap::new() }
+        let popularity = planner.settings.traffic.map(Popularity::new);
+        Load { popularity, planner, numbers: BTreeMap::new(), has_clicks: false }
+    }
+
+    pub(super) fn with_clicks(self) -> Load<'p, 'a> {
+        Load { has_clicks: true, ..self }
     }
 
     fn number(&mut self, key: Key) -> usize {
@@ -60,14 +58,18 @@ impl<'p, 'a> Load<'p, 'a> {
     }
 
     fn workload_key(&mut self) -> Option<usize> {
-        let rank = self.popularity.as_ref()?.choose(&mut self.planner.rng);
-        Some(self.number(Key::Workload(rank)))
+        let popularity = self.popularity.as_ref()?;
+        let rank = popularity.choose(&mut self.planner.rng);
+        let share = popularity.share(rank);
+
+        let key = self.number(Key::Workload(rank));
+        self.planner.key_shares.insert(key, share);
+        Some(key)
     }
 
-    /// Creating a link puts it into the caches, which only the workload may fill. A design with a cache therefore gets no
-    /// link for a read. It fetches and caches "not found" like any target.
     fn workload_read(&mut self, key: usize) -> Op {
-        if self.planner.has_cache { self.planner.lookup(key) } else { self.planner.read(key) }
+        let read = self.planner.read(key);
+        if self.has_clicks { Op { args: Vec::new(), ..read } } else { read }
     }
 
     /// Sends the workload alone.
@@ -84,7 +86,7 @@ impl<'p, 'a> Load<'p, 'a> {
         let seconds = to_f64(period_ms.end - period_ms.start) / 1000.0;
 
         for region in regions.with_clients() {
-            let share = f64::from(regions.list[region].clients) / f64::from(regions.client_count());
+            let share = regions.client_share(region);
             let requests = share * f64::from(rate) * seconds;
             let reads = to_u64(requests * read_share - steady_read_rate * seconds);
             let writes = to_u64(requests * (1.0 - read_share));
@@ -101,7 +103,7 @@ impl<'p, 'a> Load<'p, 'a> {
     /// Sends the workload and the steady requests from the warm-up until the end of `fault_ms`. Returns the key of each
     /// node's first steady update during the fault.
     pub(super) fn send_with_probes(&mut self, fault_ms: &Range<u64>, keys: UpdateKeys) -> BTreeMap<String, usize> {
-        let period_ms = fault_ms.start.saturating_sub(warm_up_ms(self.planner))..fault_ms.end;
+        let period_ms = fault_ms.start.saturating_sub(self.planner.warm_up_ms())..fault_ms.end;
         let interval = self.planner.settings.request_interval();
         self.send_workload_except(&period_ms, 1.0 / interval.as_secs_f64());
 

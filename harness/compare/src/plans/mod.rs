@@ -13,9 +13,10 @@
 //! | `load` | Sends the workload and the steady probes. |
 //! | `situations` | Places the faults of each situation. |
 //! | `operations` | Plans the replacements, deploys, resizes and restores. |
-//! | `probes` | Plans the runs that have only probes. |
+//! | `probes`, `link_probes` | Plan the runs that measure what the workload cannot show. |
 
 mod conditions;
+mod link_probes;
 mod load;
 mod operations;
 mod planner;

@@ -5,7 +5,7 @@
 
 use netsplit_nemesis::{Fault, Target};
 
-use super::load::{Load, UpdateKeys, warm_up_ms};
+use super::load::{Load, UpdateKeys};
 use super::planner::{Clients, Planner};
 use super::run::Run;
 use super::situations::set_faults;
@@ -25,7 +25,7 @@ pub(super) fn plan(mut planner: Planner<'_>, operation: Operation, run: &Run) ->
     let length_ms = failover_ms * (faults.len() as u64 + 2) / 4;
     let step_ms = if operation == Operation::Resize { length_ms / 2 } else { STEP_MS * settings.timeout_scale() };
 
-    let start_ms = (warm_up_ms(&planner) + planner.settle_ms()).next_multiple_of(planner.case.tick_ms);
+    let start_ms = (planner.warm_up_ms() + planner.settle_ms()).next_multiple_of(planner.case.tick_ms);
     set_faults(planner.case, faults, start_ms, step_ms);
 
     let end_ms = start_ms + length_ms;

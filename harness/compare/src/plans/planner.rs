@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::node::skipped_time::{ALL_KEYS, PastTraffic};
 use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url};
 use netsplit_workloads::{Op, PlannedOp, Script};
 use rand::RngExt;
@@ -14,18 +15,16 @@ use rand_chacha::ChaCha8Rng;
 
 use super::requests::{apply_default_workload, has_independent_requests, to_scripts};
 use crate::inputs::regions::Placement;
-use crate::inputs::{ComparisonSettings, has_cache, has_registers};
+use crate::inputs::{ComparisonSettings, has_registers};
 use crate::plan::case::Case;
 use crate::plan::to_millis;
+use crate::statistics::{to_f64, to_u64};
 
 /// The most links that one client creates before the main phase.
 const LINKS_PER_CLIENT: usize = 3;
 
 /// The longest replication delay that the probes wait for.
 const MAX_SETTLE_MS: u64 = 600_000;
-
-/// The longest time that a run spends on filling the caches.
-pub(super) const MAX_CACHE_FILL_MS: u64 = 12_000;
 
 /// The purpose and the location of a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,6 +85,8 @@ pub(super) struct Planner<'a> {
     used_keys: BTreeSet<usize>,
     written_keys: BTreeSet<usize>,
     write_count: usize,
+    /// The share of a study's requests that each of its keys gets.
+    pub(super) key_shares: BTreeMap<usize, f64>,
     pub(super) has_cache: bool,
 }
 
@@ -93,7 +94,7 @@ impl<'a> Planner<'a> {
     pub(super) fn new(case: &'a mut Case, placement: &'a Placement, settings: &'a ComparisonSettings) -> Planner<'a> {
         Planner {
             rng: labeled_rng(case.seed, "traffic"),
-            has_cache: has_cache(&case.variant()),
+            has_cache: !case.variant().cache_lifetime.is_zero(),
             case,
             placement,
             settings,
@@ -108,6 +109,7 @@ impl<'a> Planner<'a> {
             used_keys: BTreeSet::new(),
             written_keys: BTreeSet::new(),
             write_count: 0,
+            key_shares: BTreeMap::new(),
         }
     }
 
@@ -122,9 +124,18 @@ impl<'a> Planner<'a> {
 
     /// Returns the time for which a node can miss a write although the network is healthy.
     pub(super) fn convergence_ms(&self) -> u64 {
-        let ms = to_millis(self.case.variant().convergence_time);
-        // Updates reach the caches at once. A long lifetime matters only after a fault.
-        if self.has_cache { ms.min(MAX_CACHE_FILL_MS) } else { ms }
+        to_millis(self.case.variant().convergence_time)
+    }
+
+    /// Returns how long the requests run before a fault.
+    pub(super) fn warm_up_ms(&self) -> u64 {
+        to_millis(self.settings.warm_up())
+    }
+
+    /// Returns a time that covers two rounds of a write, and its way to the last node by gossip or with a heartbeat.
+    pub(super) fn horizon_ms(&self) -> u64 {
+        let heartbeat_ms = 200 * self.settings.timeout_scale();
+        3 * self.round_trip_ms() + 2 * self.convergence_ms() + self.settle_ms().max(heartbeat_ms)
     }
 
     /// Returns the time that the config of a real program allows for the replication of a probe's key.
@@ -159,8 +170,7 @@ impl<'a> Planner<'a> {
         self.lookup(key)
     }
 
-    /// Returns a plain read of a key that need not exist.
-    pub(super) fn lookup(&self, key: usize) -> Op {
+    fn lookup(&self, key: usize) -> Op {
         self.lookup_by_name(&self.key_name(key))
     }
 
@@ -276,6 +286,30 @@ impl<'a> Planner<'a> {
         self.case.plan.quiet_ms = 0;
     }
 
+    /// Describes a study's workload to the caches, which then start in their steady state.
+    fn past_traffic(&self) -> Option<PastTraffic> {
+        let traffic = self.settings.traffic.filter(|_| self.has_cache && !self.key_shares.is_empty())?;
+        let hourly_requests = 3600.0 * f64::from(traffic.rate);
+        let to_count = |number: f64| u32::try_from(to_u64(number)).expect("the rate of a study is limited");
+
+        let regions = &self.placement.regions;
+        let mut hourly_reads = BTreeMap::new();
+        for region in regions.with_clients() {
+            let nodes = self.placement.nearest_nodes(region, |_| true);
+            let share = regions.client_share(region) / to_f64(nodes.len() as u64);
+            for node in nodes {
+                *hourly_reads.entry(node.clone()).or_default() += to_count(hourly_requests * traffic.reads * share);
+            }
+        }
+
+        let to_entry = |(key, share): (&usize, &f64)| (self.key_name(*key), to_count(share * f64::from(ALL_KEYS)));
+        Some(PastTraffic {
+            hourly_reads,
+            hourly_writes: to_count(hourly_requests * (1.0 - traffic.reads)),
+            key_shares: self.key_shares.iter().map(to_entry).collect(),
+        })
+    }
+
     /// Stores the requests in the plan, with a setup that creates their links and final reads of the updated keys.
     pub(super) fn finish(mut self, length_ms: u64) -> Clients {
         let to_creation = |key: &usize| Op::on(&self.key_name(*key), "create", &[&initial_url(*key)]);
@@ -296,14 +330,13 @@ impl<'a> Planner<'a> {
         clients.sort_by_key(|(client, _)| client.is_probe);
 
         let has_links = self.has_links();
+        let past_traffic = self.past_traffic();
         let plan = &mut self.case.plan;
         plan.setup = [self.setup, creations].concat();
         plan.finale = [self.final_reads, reads].concat();
         plan.quiet_phase = self.quiet_phase;
+        plan.past_traffic = past_traffic;
         plan.length_ms = plan.start_ms + length_ms;
-        if self.has_cache && plan.schedule.is_empty() {
-            plan.quiet_ms = plan.quiet_ms.min(MAX_CACHE_FILL_MS);
-        }
 
         let min_clients = if has_links { plan.setup.len().div_ceil(LINKS_PER_CLIENT) } else { 1 };
         clients.resize(clients.len().max(min_clients), (Client::probe(0), Script::new()));

@@ -1,17 +1,14 @@
 //! Plans the runs that probe for one figure: redirects, staleness, missed own writes and convergence.
 
-use netsplit_workloads::{Op, PlannedOp, Script};
+use netsplit_workloads::{PlannedOp, Script};
 use rand::RngExt;
 
-use super::Probe;
+use super::load::Load;
 use super::planner::{Client, Clients, Planner};
-use super::situations::{cut_off, set_faults};
+use super::situations::{cut_off, set_faults, study_length_ms};
+use super::{Probe, link_probes};
 use crate::inputs::regions::Placement;
 use crate::plan::to_millis;
-
-/// The redirects of one run, and the links that they visit.
-const REDIRECTS: usize = 200;
-const VISITED_LINKS: usize = 10;
 
 /// The updates of a staleness run, and the reads that follow each of them.
 const STALENESS_WRITES: u64 = 80;
@@ -27,18 +24,14 @@ pub(super) fn plan(planner: Planner<'_>, probe: &Probe) -> Clients {
         Probe::Staleness => plan_staleness(planner),
         Probe::OwnWrites { distant_region, .. } => plan_own_writes(planner, *distant_region),
         Probe::Convergence { minority } => plan_convergence(planner, minority),
+        Probe::Links { minority } => link_probes::plan(planner, minority),
     }
 }
 
-/// Visits links as a browser does. A study's workload has only plain reads.
+/// Sends a study's workload, but visits its links as a browser does.
 fn plan_redirects(mut planner: Planner<'_>) -> Clients {
-    let length_ms = 5 * to_millis(planner.settings.warm_up());
-    for index in 0..REDIRECTS {
-        let at_ms = planner.rng.random_range(0..length_ms);
-        let client = Client::probe(planner.random_region());
-        let redirect = Op { args: Vec::new(), ..planner.read(index % VISITED_LINKS) };
-        planner.send(client, at_ms, redirect);
-    }
+    let length_ms = study_length_ms(&planner, planner.settings.traffic.unwrap_or_default().reads);
+    Load::new(&mut planner).with_clicks().send_workload(&(0..length_ms));
     planner.skip_final_reads();
     planner.finish(length_ms)
 }
@@ -46,11 +39,7 @@ fn plan_redirects(mut planner: Planner<'_>) -> Clients {
 /// Updates keys one at a time, and reads each at random times afterward, at the study's rate.
 fn plan_staleness(mut planner: Planner<'_>) -> Clients {
     let rate = planner.settings.traffic.unwrap_or_default().rate;
-    let timeout_scale = planner.settings.timeout_scale();
-
-    // This covers two rounds of a write, and its way to the last node by gossip or with a heartbeat.
-    let horizon_ms =
-        3 * planner.round_trip_ms() + 2 * planner.convergence_ms() + planner.settle_ms().max(200 * timeout_scale);
+    let horizon_ms = planner.horizon_ms();
     // The curve changes fastest at its beginning, and it can end long before the horizon.
     let halvings = (2..u64::BITS).map(|shift| horizon_ms >> shift);
     let early_spans = halvings.take_while(|span_ms| *span_ms >= planner.round_trip_ms() + 20);

@@ -31,6 +31,8 @@ pub enum Probe {
     OwnWrites { distant_region: Option<usize>, adds_jitter: bool },
     /// Measures how long nodes are outdated after these hosts were partitioned from the rest.
     Convergence { minority: Vec<String> },
+    /// Measures whether new links work at once, and how long deleted links do, while these hosts are cut off.
+    Links { minority: Vec<String> },
 }
 
 impl Scenario {
@@ -53,6 +55,7 @@ impl Scenario {
             Scenario::Probe(Probe::Staleness) => "staleness",
             Scenario::Probe(Probe::OwnWrites { .. }) => "own-writes",
             Scenario::Probe(Probe::Convergence { .. }) => "convergence",
+            Scenario::Probe(Probe::Links { .. }) => "links",
             Scenario::Placement(_) => "placement",
         }
     }
@@ -86,7 +89,7 @@ impl Scenario {
 
     /// Returns whether the run ends with the final reads that the checkers need.
     pub(crate) fn has_verdict(&self) -> bool {
-        !self.is_loss() && *self != Scenario::Probe(Probe::Redirects)
+        !self.is_loss() && !matches!(self, Scenario::Probe(Probe::Redirects | Probe::Links { .. }))
     }
 
     pub(crate) fn is_operation(&self) -> bool {
@@ -101,6 +104,12 @@ impl Scenario {
     /// Returns whether the run has a single fault that lasts for as long as the clients send requests.
     pub(crate) fn has_long_fault(&self) -> bool {
         self.is_loss() || self.belongs_to(&Situation::Partition)
+    }
+
+    /// Returns whether the run probes the new and the deleted links of `situation`.
+    pub(crate) fn probes_links_in(&self, situation: &Situation) -> bool {
+        let own_situation = if self.hosts().is_empty() { Situation::Healthy } else { Situation::Partition };
+        matches!(self, Scenario::Probe(Probe::Links { .. })) && *situation == own_situation
     }
 
     pub(crate) fn adds_jitter(&self) -> bool {
@@ -119,7 +128,8 @@ impl Scenario {
     /// Returns the hosts that the fault is aimed at.
     pub(crate) fn hosts(&self) -> &[String] {
         match self {
-            Scenario::Situation(_, hosts) | Scenario::Probe(Probe::Convergence { minority: hosts }) => hosts,
+            Scenario::Situation(_, hosts)
+            | Scenario::Probe(Probe::Convergence { minority: hosts } | Probe::Links { minority: hosts }) => hosts,
             _ => &[],
         }
     }

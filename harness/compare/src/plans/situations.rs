@@ -8,11 +8,12 @@ use std::time::Duration;
 use netsplit_core::exhaustive::placements::power_loss;
 use netsplit_nemesis::{CutKind, Fault, Step, Target};
 use netsplit_runtime::system::Offer;
+use netsplit_workloads::retarget::WITHOUT_CACHE;
 use netsplit_workloads::{Op, PlannedOp};
 use rand::RngExt;
 
 use super::conditions::adapt_targets;
-use super::load::{Load, UpdateKeys, cache_fill_ms, warm_up_ms};
+use super::load::{Load, UpdateKeys};
 use super::operations;
 use super::planner::{Avoided, Client, Clients, Planner};
 use super::requests::CLAIMS_PER_ALIAS;
@@ -78,18 +79,16 @@ pub(super) fn plan_workload_only(mut planner: Planner<'_>) -> Clients {
     planner.finish(length_ms)
 }
 
-/// The first fifth of the run is not measured. It opens the connections, and fills the caches if it can.
+/// The first fifth of the run is not measured. It opens the connections.
 fn plan_healthy(mut planner: Planner<'_>) -> Clients {
     let usual_length_ms = planner.case.length_ms - planner.case.start_ms;
-    let min_length_ms = 5 * (to_millis(planner.settings.warm_up()).max(cache_fill_ms(&planner)));
     let length_ms = match planner.settings.traffic {
-        Some(Traffic { reads, rate, .. }) => {
+        Some(Traffic { reads, .. }) => {
             let rarer_share = Some(reads.min(1.0 - reads)).filter(|share| *share > 0.0).unwrap_or(1.0);
-            let requests = (RARER_REQUESTS / rarer_share).clamp(REQUESTS.0, REQUESTS.1);
-            to_u64(1250.0 * requests / f64::from(rate)).max(min_length_ms)
+            study_length_ms(&planner, rarer_share)
         }
         None if planner.has_links() && !planner.case.settings().has_expensive_runs => {
-            STANDARD_MIX_MS.max(min_length_ms)
+            STANDARD_MIX_MS.max(5 * planner.warm_up_ms())
         }
         None => usual_length_ms,
     };
@@ -103,9 +102,16 @@ fn plan_healthy(mut planner: Planner<'_>) -> Clients {
     planner.finish(length_ms)
 }
 
+/// Returns the length of a study's run without faults that measures a kind of request with this `share` of the workload.
+pub(super) fn study_length_ms(planner: &Planner<'_>, share: f64) -> u64 {
+    let requests = (RARER_REQUESTS / share).clamp(REQUESTS.0, REQUESTS.1);
+    let rate = planner.settings.traffic.unwrap_or_default().rate;
+    to_u64(1250.0 * requests / f64::from(rate)).max(5 * planner.warm_up_ms())
+}
+
 /// Returns a time after the warm-up and after `earliest_ms`. The seeds meet different phases of the nodes' timers.
 fn choose_start_ms(planner: &mut Planner<'_>, earliest_ms: u64, spread_ms: u64) -> u64 {
-    let earliest_ms = warm_up_ms(planner).max(earliest_ms) + planner.settle_ms();
+    let earliest_ms = planner.warm_up_ms().max(earliest_ms) + planner.settle_ms();
     (earliest_ms + planner.rng.random_range(0..=spread_ms.max(200))).next_multiple_of(planner.case.tick_ms)
 }
 
@@ -171,7 +177,10 @@ fn read_at_survivors(
     let is_intact = |region: usize| lost.iter().all(|host| planner.placement.region_of(host) != Some(region));
     survivors.dedup_by(|(_, a), (_, b)| a == b && is_intact(*a));
 
-    let reads: Vec<Op> = keys.iter().map(|key| planner.lookup_by_name(key)).collect();
+    let mut reads: Vec<Op> = keys.iter().map(|key| planner.lookup_by_name(key)).collect();
+    // A write that only the caches have missed is not lost.
+    reads.extend(keys.iter().filter(|_| planner.has_cache).map(|key| Op::on(key, "read", &[WITHOUT_CACHE])));
+
     for (node, region) in survivors {
         for reads in reads.chunks(per_client) {
             let script = reads.iter().map(|op| PlannedOp { at_ms, node: node.clone(), op: op.clone() }).collect();
@@ -218,7 +227,7 @@ fn plan_partition(mut planner: Planner<'_>, minority: &[String], length_ms: u64)
 
 /// Sends the load during the faults that the plan already has, which move behind the warm-up.
 fn plan_given_faults(mut planner: Planner<'_>) -> Clients {
-    let warm_up_ms = warm_up_ms(&planner).next_multiple_of(planner.case.tick_ms);
+    let warm_up_ms = planner.warm_up_ms().next_multiple_of(planner.case.tick_ms);
     let plan = &mut planner.case.plan;
     for step in &mut plan.schedule {
         step.at_ms += warm_up_ms;

@@ -9,14 +9,14 @@ use maud::{Html, html};
 use netsplit_checker::Kind;
 
 use super::notes::describe_nemesis;
+use super::situations;
 use crate::inputs::{ComparisonSettings, Situation};
 use crate::metrics::observation::Observation;
 use crate::metrics::timeline::{Request, Timeline};
-use crate::report::formatting::{format_count, format_duration, format_list};
+use crate::plan::to_millis;
+use crate::report::formatting::{format_duration, format_list};
 use crate::statistics::to_ms;
-use crate::table::Profile;
-use crate::table::figures::READS_SERVED;
-use crate::wording::figure_text::format_value;
+use crate::table::{Profile, Scorecard};
 
 const LEFT: f64 = 48.0;
 const WIDTH: f64 = 330.0;
@@ -49,7 +49,7 @@ const MARKS: [(Selector, &str, &str, &str); 5] = [
 ];
 
 /// Renders one group of plots for each scenario.
-pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings) -> Html {
+pub(super) fn render_charts(profiles: &[Profile], cards: &[Scorecard], settings: &ComparisonSettings) -> Html {
     html! {
         p.legend {
             @for (_, class, meaning, shape) in MARKS {
@@ -57,56 +57,50 @@ pub(super) fn render_charts(profiles: &[Profile], settings: &ComparisonSettings)
             }
             span { svg viewBox="0 0 10 10" aria-hidden="true" { rect.band width="10" height="10" {} } "fault" }
         }
-        (render_group("One long partition, worst minority of the nodes", profiles, &Situation::Partition))
-        (render_group("One host fails, worst host", profiles, &Situation::NodeLoss))
-        (render_group("One region fails, worst region", profiles, &Situation::RegionLoss))
-        (render_group("Every host is replaced in turn", profiles, &Situation::REPLACEMENT))
+        (render_group("One long partition, worst minority of the nodes", profiles, cards, &Situation::Partition))
+        (render_group("One host fails, worst host", profiles, cards, &Situation::NodeLoss))
+        (render_group("One region fails, worst region", profiles, cards, &Situation::RegionLoss))
+        (render_group("Every host is replaced in turn", profiles, cards, &Situation::REPLACEMENT))
         @for situation in settings.all_situations().iter().filter(|situation| settings.adds_row_for(situation)) {
-            (render_group(situation.name(), profiles, situation))
+            (render_group(situation.name(), profiles, cards, situation))
         }
         details {
             summary { "The runs with random faults" }
             @for nemesis in &settings.nemeses {
                 @let title = if nemesis == "none" { "No faults".to_owned() } else { format!("Random {}", describe_nemesis(nemesis)) };
-                (render_group(&title, profiles, &if nemesis == "none" { Situation::Healthy } else { Situation::Nemesis(nemesis.clone()) }))
+                (render_group(&title, profiles, cards, &if nemesis == "none" { Situation::Healthy } else { Situation::Nemesis(nemesis.clone()) }))
             }
         }
     }
 }
 
-/// Plots each system's worst run in a situation. The plots share their axes.
-fn render_group(title: &str, profiles: &[Profile], situation: &Situation) -> Html {
-    let mut plots: Vec<(&Profile, &Observation)> = Vec::new();
-    for profile in profiles {
+/// Plots each system's worst run in a situation, below its cell of the table. The plots share their latency axis.
+fn render_group(title: &str, profiles: &[Profile], cards: &[Scorecard], situation: &Situation) -> Html {
+    let mut plots = Vec::new();
+    for (profile, card) in profiles.iter().zip(cards) {
         let runs = profile.observations.iter();
         let runs = runs.filter(|run| !run.timeline.requests.is_empty() && run.run.scenario.belongs_to(situation));
 
         let severity = |run: &Observation| {
             let downtime = run.figures.pause.filter(|_| situation.is_loss_of_hosts()).map(|pause| pause.downtime);
-            // A partition that leaves all nodes on one side does not show which side is served.
-            let hosts = run.run.scenario.hosts();
-            let has_sides = *situation == Situation::Partition && profile.placement.count_side(hosts, true) > 0;
             (
-                has_sides,
                 downtime,
                 profile.served_in(run).map(|share| -share),
                 run.figures.loss.map(|loss| (loss.count, loss.claims)),
             )
         };
         let worst_run = runs.reduce(|worst, run| if severity(run) > severity(worst) { run } else { worst });
-        plots.extend(worst_run.map(|observation| (profile, observation)));
+        let is_skipped = profile.skipped_runs.iter().any(|run| run.scenario.belongs_to(situation));
+        let outcome = card.during(situation).map(|row| situations::outcome(card, row).text);
+        plots.extend(worst_run.filter(|_| !is_skipped).map(|observation| (profile, observation, outcome)));
     }
-    let latencies =
-        plots.iter().flat_map(|(_, observation)| &observation.timeline.requests).map(|request| request.latency);
+
+    let latencies = plots.iter().flat_map(|(_, run, _)| &run.timeline.requests).map(|request| request.latency);
     let max_exponent = to_ms(latencies.max().unwrap_or_default()).log10().max(3.0) + 0.15;
-    let length_of =
-        |Timeline { main_phase, requests, .. }: &Timeline| requests.last()?.sent_at.checked_sub(main_phase.start);
-    let length = plots.iter().filter_map(|(_, run)| length_of(&run.timeline)).max().unwrap_or_default();
-    let length = Duration::from_secs(length.as_secs() + 1);
     html! {
         @if !plots.is_empty() {
             h3 { (title) }
-            div.plots { @for (profile, observation) in plots { (render_plot(profile, observation, length, max_exponent)) } }
+            div.plots { @for (profile, run, outcome) in plots { (render_plot(profile, run, outcome.as_deref(), max_exponent)) } }
         }
     }
 }
@@ -129,11 +123,15 @@ fn describe_hosts(Profile { placement, .. }: &Profile, hosts: &[String]) -> Stri
 /// Renders one run. The latency axis is logarithmic, from 1 ms to 10^`max_exponent` ms.
 fn render_plot(
     profile: &Profile,
-    observation @ Observation { run, timeline, .. }: &Observation,
-    length: Duration,
+    Observation { run, timeline, .. }: &Observation,
+    outcome: Option<&str>,
     max_exponent: f64,
 ) -> Html {
     let Timeline { main_phase, faults, requests, .. } = timeline;
+    // The ticks of the time axis are whole tenths of a second.
+    let last_sent_at = requests.last().map_or_default(|request| request.sent_at);
+    let length =
+        Duration::from_millis((to_millis(last_sent_at.saturating_sub(main_phase.start)) + 1).next_multiple_of(500));
     let x = |time: Duration| {
         (LEFT + WIDTH * time.saturating_sub(main_phase.start).min(length).div_duration_f64(length)).round()
     };
@@ -154,14 +152,7 @@ fn render_plot(
         hosts if run.scenario.has_long_fault() => format!(" Cut off: {}.", describe_hosts(profile, hosts)),
         hosts => format!(" Aimed at {}.", describe_hosts(profile, hosts)),
     };
-    let served = profile.served_in(observation).map(|share| format!("{} served", format_value(&READS_SERVED, share)));
-    let mut counts = vec![served.unwrap_or_else(|| format_count(requests.len(), "request"))];
-    let (lost_writes, lost_claims) = observation.figures.loss.map_or((0, 0), |loss| (loss.count, loss.claims));
-    let stale_reads = requests.iter().filter(|request| request.is_anomaly && request.is_read).count() as u64;
-    for (count, noun) in [(stale_reads, "stale read"), (lost_writes, "lost write"), (lost_claims, "lost claim")] {
-        counts.extend((count > 0).then(|| format_count(count, noun)));
-    }
-    let caption = format!("{}.{placement}", counts.join(", "));
+    let caption = outcome.map_or_default(|outcome| format!("{outcome}.")) + &placement;
     html! {
         figure {
             figcaption { b { (profile.label()) } " " (caption) @if stride > 1 { " The plot shows 1 in " (stride) "." } }

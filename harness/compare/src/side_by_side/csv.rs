@@ -9,7 +9,9 @@ use crate::inputs::Situation;
 use crate::judge::Overall;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::observation::Observation;
+use crate::metrics::stream::Downtime;
 use crate::metrics::streams::{Pause, RequestKind};
+use crate::plan::to_millis;
 use crate::statistics::{Distribution, Share, fraction, to_ms};
 use crate::table::Profile;
 use crate::table::situations::Kinds;
@@ -128,7 +130,7 @@ fn add_details(record: &mut Record, profile: &Profile) {
     record.put_counts("random_faults_requests", "random_faults_served", served);
     record.put_interval("random_faults", served);
     record.put_latency("under_faults", &latencies);
-    record.put_optional("downtime", profile.downtimes().last().map(|pause| pause.downtime.label()));
+    record.put_optional("downtime", profile.downtimes().last().map(|pause| round_up(pause.downtime).label()));
     record.put("downtime_runs", profile.runs_in(Situation::NodeLoss).list.len());
     record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(downtime_ms));
     let kinds: [(&str, Kinds); 4] = [
@@ -143,6 +145,16 @@ fn add_details(record: &mut Record, profile: &Profile) {
     }
     let healthy_reads = profile.healthy_runs().map(|run| run.figures.shares.stale_reads);
     record.put_counts("reads_without_faults", "reads_stale_without_faults", Share::from_runs(healthy_reads));
+}
+
+/// Rounds a pause up to a tenth of a second, as the table does.
+fn round_up(downtime: Downtime) -> Downtime {
+    match downtime {
+        Downtime::Recovered(length) => {
+            Downtime::Recovered(Duration::from_millis(to_millis(length).next_multiple_of(100)))
+        }
+        _ => downtime,
+    }
 }
 
 fn downtime_ms(pause: &Pause) -> String {

@@ -2,6 +2,7 @@
 
 use netsplit_core::system_name::SystemName;
 
+use super::overview::add_cache_hits;
 use super::situations::add_named_rows;
 use super::summary::Summary;
 use crate::study::{Decision, RequirementResult, Status};
@@ -20,7 +21,9 @@ pub fn grid(cards: &[Scorecard], decisions: &[Decision]) -> Summary {
     if !summary.fits_terminal() {
         summary = with_names(decisions, labels.iter().map(|label| shorten(label, &labels)));
     }
-    add_named_rows(&mut summary, &Vec::from_iter(cards));
+    let cards = Vec::from_iter(cards);
+    add_named_rows(&mut summary, &cards);
+    add_cache_hits(&mut summary, &cards);
     summary
 }
 

@@ -70,13 +70,8 @@ pub fn grid_title(cards: &[Scorecard], settings: &ComparisonSettings) -> String 
 
 /// Returns the problems that make a design's figures unreliable.
 pub fn warnings(profiles: &[Profile]) -> Vec<String> {
-    let describers = [
-        describe_unreadable_writes,
-        describe_failed_requests,
-        describe_inconclusive,
-        describe_cold_cache,
-        describe_local_network,
-    ];
+    let describers =
+        [describe_unreadable_writes, describe_failed_requests, describe_inconclusive, describe_local_network];
     describers.into_iter().flat_map(|describe| profiles.iter().filter_map(describe)).collect()
 }
 
@@ -152,16 +147,6 @@ fn describe_placement(profile: &Profile) -> Option<String> {
         ));
     }
     system.leads.then(|| format!("{label}: the first primary is in {}.{advice}", name(placement.nodes[0].1)))
-}
-
-fn describe_cold_cache(profile: &Profile) -> Option<String> {
-    let label = profile.label();
-    let lifetime =
-        profile.compared_system.variant().filter(|_| profile.compared_system.system.redis.is_some())?.convergence_time;
-    let main_phase = &profile.healthy_runs().next()?.timeline.main_phase;
-    (5 * lifetime > main_phase.end.saturating_sub(main_phase.start)).then(|| {
-        format!("{label}: the runs are too short to fill a cache with this lifetime, so its reads seem slower and less available than they are.")
-    })
 }
 
 fn describe_unreadable_writes(profile: &Profile) -> Option<String> {

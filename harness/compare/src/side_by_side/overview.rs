@@ -7,37 +7,57 @@ use crate::inputs::Situation;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::report::format_count;
 use crate::table::Scorecard;
-use crate::table::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
+use crate::table::figures::{CACHE_HITS, Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
 use crate::table::scorecard::{Guarantee, PING_COUNTER, SHORTENER};
 use crate::wording::cell::{TableCell, Tone};
-use crate::wording::{costs, models, operations, terms};
+use crate::wording::figure_text::format_value;
+use crate::wording::{anomalies, costs, models, operations, terms};
 
 /// The name of a row, its definition, the only situation that it describes, and its cell for a design.
 type Row = (&'static str, &'static str, Option<Situation>, fn(&Scorecard) -> TableCell);
 
-const ROWS: [Row; 8] = [
+const ROWS: [Row; 10] = [
     (
         "Guarantee",
         "The consistency model that the design claims, unless a checker refuted it. Linearizable means that every read sees \
          all completed writes. Eventual means that the nodes agree some time after the last write.",
         None,
-        terms::guarantee,
+        anomalies::guarantee,
     ),
     (
         "Lost writes",
         "The events after which no node returned an acknowledged write. In a race, two users claim the same alias, or one \
          deletes a link that another updates. A placement is one fault on given hosts, which meets requests in every stage.",
         None,
-        terms::lost_writes,
+        anomalies::lost_writes,
     ),
     (
         "Stale reads",
         "How long after a completed write a read still missed it: without faults, and in the worst situation. If reads are \
          fresh without faults, the cell names the faults that make them stale.",
         None,
-        terms::stale_reads,
+        anomalies::stale_reads,
     ),
-    ("Alias given twice", "Whether several users got an alias that they raced for.", None, terms::duplicate_aliases),
+    (
+        "Alias given twice",
+        "Whether several users got an alias that they raced for.",
+        None,
+        anomalies::duplicate_aliases,
+    ),
+    (
+        "Creator gets 404",
+        "Whether a user who opens a new link at once, at any nearby node, gets “not found”: the share of such links without \
+         faults, or else whether it happened in a partition.",
+        None,
+        anomalies::missed_new_links,
+    ),
+    (
+        "Takedown delay",
+        "The longest time after the acknowledgment of a delete at which the link still redirected: without faults, and in a \
+         partition.",
+        None,
+        anomalies::takedown,
+    ),
     (
         "Up in a partition",
         "The nodes at which at least 90% of the reads and of the updates succeeded in every long partition.",
@@ -66,9 +86,12 @@ const ROWS: [Row; 8] = [
     ),
 ];
 
+/// The rows whose runs have neither a report nor a plot.
+const LINK_ROWS: [&str; 2] = ["Creator gets 404", "Takedown delay"];
+
 const LATENCY_ROWS: [(&str, &str, Figure); 3] = [
     ("Read (median)", "The median latency of a plain read without faults.", READ_P50),
-    ("Read + click", "The same for a redirect, which also counts a click on the link.", REDIRECT_P50),
+    ("Click (median)", "The same for a redirect, which also counts a click on the link.", REDIRECT_P50),
     ("Write (median)", "The same for an update, or for a new link if the design has no updates.", WRITE_P50),
 ];
 
@@ -92,7 +115,7 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
 }
 
 /// Returns the URL of the example behind a cell. A host that stays down leaves no final reads for a report, but a plot.
-fn find_example(card: &Scorecard, row: &str, anomalies: &[ListedAnomaly]) -> String {
+fn find_example(card: &Scorecard, row: &str, examples: &[ListedAnomaly]) -> String {
     let shows_row = |ListedAnomaly { anomaly, .. }: &&ListedAnomaly| match row {
         "Lost writes" => anomaly.name == LOST_WRITE,
         "Stale reads" => anomaly.name == STALE_READ,
@@ -100,14 +123,14 @@ fn find_example(card: &Scorecard, row: &str, anomalies: &[ListedAnomaly]) -> Str
         "Guarantee" => anomaly.refutes_claim(),
         _ => false,
     };
-    let example = anomalies.iter().filter(|listed| listed.system == card.label).find(shows_row);
+    let example = examples.iter().filter(|listed| listed.system == card.label).find(shows_row);
     example.map_or("#requests", |listed| &listed.report).to_owned()
 }
 
 /// Like [`overview`], with a link from each anomaly to its example.
-pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) -> Summary {
+pub(super) fn with_examples(cards: &[Scorecard], examples: &[ListedAnomaly]) -> Summary {
     let cards = columns(cards);
-    let mut summary = Summary::of(cards.iter().copied());
+    let mut summary = Summary::of(cards.iter().copied()).with_corner("Worst seen");
 
     if common(&cards, |card| card.service).is_none() {
         summary.add_row("Service", "", cards.iter().map(|card| TableCell::plain(card.service)));
@@ -126,9 +149,9 @@ pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) ->
     for (name, definition, situation, to_cell) in ROWS {
         let is_expected = has_shortener && !matches!(situation, Some(Situation::RegionLoss | Situation::Operation(_)));
         let to_linked_cell = |card: &Scorecard| {
-            let cell = to_cell(card);
-            let has_example = cell.tone == Tone::Anomaly && !anomalies.is_empty();
-            TableCell { link: has_example.then(|| find_example(card, name, anomalies)), ..cell }
+            let cell = if situation.is_none() { limit_to_evidence(card, to_cell(card)) } else { to_cell(card) };
+            let has_example = cell.tone == Tone::Anomaly && !LINK_ROWS.contains(&name) && !examples.is_empty();
+            TableCell { link: has_example.then(|| find_example(card, name, examples)), ..cell }
         };
         summary.add_row(name, definition, explained_cells(&cards, situation.as_ref(), is_expected, to_linked_cell));
     }
@@ -150,6 +173,8 @@ pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) ->
         summary.add_row(name, definition, explained_cells(&cards, None, has_shortener && !is_redirect, to_cell));
     }
 
+    add_cache_hits(&mut summary, &cards);
+
     // An unchecked design must not decide which rows the table has.
     let has_only_other_requests = |card: &&Scorecard| {
         card.guarantee != Guarantee::Unchecked && card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none()
@@ -159,6 +184,28 @@ pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) ->
         summary.add_row("Latency (mean)", "The mean latency of all requests without faults.", cells);
     }
     summary
+}
+
+/// A design that has skipped some faults can have more anomalies than its runs showed.
+fn limit_to_evidence(card: &Scorecard, cell: TableCell) -> TableCell {
+    match cell.tone {
+        _ if !card.has_skipped_faults => cell,
+        Tone::Anomaly => TableCell { text: format!("{}; not searched further", cell.text), ..cell },
+        Tone::Plain | Tone::Weakness => TableCell::not_measured(),
+    }
+}
+
+/// Adds the hit rate, on which the latency of a design with a cache depends.
+pub(super) fn add_cache_hits(summary: &mut Summary, cards: &[&Scorecard]) {
+    let to_cell = |card: &&Scorecard| {
+        card.value(&CACHE_HITS)
+            .map_or_else(TableCell::not_measured, |share| TableCell::plain(format_value(&CACHE_HITS, share)))
+    };
+    summary.add_row(
+        "Cache hits (mean)",
+        "The share of the reads without faults that found a fresh entry.",
+        cards.iter().map(to_cell),
+    );
 }
 
 /// Returns the cells of a row, with the reason for each gap. A row that has only gaps and is not expected gets no

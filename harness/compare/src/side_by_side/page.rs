@@ -96,7 +96,7 @@ pub fn render_html(
         @if !decisions.is_empty() { details #measurements { summary { "The designs side by side" } (facts) } }
         details #latency { summary { "Latency" } (latency_plot::render(&plotted_cards)) }
         (render_staleness(profiles, cards))
-        details #requests open[decisions.is_empty()] { (render_requests(&plotted_profiles, settings)) }
+        details #requests open[decisions.is_empty()] { (render_requests(&plotted_profiles, &plotted_cards, settings)) }
         details #anomalies open[decisions.is_empty()] { (render_anomalies(anomalies)) }
         (render_details(profiles, cards, settings, &overview))
     };
@@ -137,11 +137,11 @@ fn render_staleness(profiles: &[Profile], cards: &[Scorecard]) -> Html {
     }
 }
 
-fn render_requests(profiles: &[Profile], settings: &ComparisonSettings) -> Html {
+fn render_requests(profiles: &[Profile], cards: &[Scorecard], settings: &ComparisonSettings) -> Html {
     html! {
         summary { "Requests during faults" }
-        p { "Each mark is one request. Its position shows when it was sent and how long it took." }
-        (chart::render_charts(profiles, settings))
+        p { "Each mark is one request. Its position shows when it was sent and how long it took. A plot has one run, and its caption has the figures of all runs." }
+        (chart::render_charts(profiles, cards, settings))
     }
 }
 

@@ -10,14 +10,21 @@ use crate::table::Scorecard;
 use crate::table::scorecard::Guarantee;
 use crate::wording::costs;
 
-const CASSANDRA: &str = "Cassandra's QUORUM orders writes by the clock: use `quorum:versions=timestamp`.";
+const CASSANDRA: &str = "Cassandra's QUORUM orders writes by the clock, and syncs every 10 s by default: use \
+    `quorum:versions=timestamp:fsync=periodic`.";
 
 /// The limit of the latencies of a real program, which a reader could otherwise take for a benchmark.
 const LATENCY_LIMIT: &str = "Latencies count network and disk time, and exclude computation.";
 
+const SKIPPED_RUNS: &str =
+    "Only the best designs got the runs that no requirement needs. `--detailed` measures all designs.";
+
 /// Returns the sentences below the table.
 pub fn remarks(cards: &[Scorecard]) -> Vec<String> {
     let mut sentences: Vec<String> = cards.iter().filter(|card| is_aside(card, cards)).map(describe_counter).collect();
+    if cards.iter().any(|card| card.has_skipped_runs) {
+        sentences.push(SKIPPED_RUNS.to_owned());
+    }
     if cards.iter().any(|card| card.is_real) {
         sentences.push(LATENCY_LIMIT.to_owned());
     }

@@ -11,11 +11,12 @@ use crate::table::figures::{
 use crate::table::situations::SituationRow;
 use crate::wording::cell::TableCell;
 use crate::wording::figure_text::{format_estimate, format_value};
-use crate::wording::terms;
+use crate::wording::{anomalies, terms};
 
 /// Explains the table to a reader.
 pub(super) const CAPTION: &str = "Each cell shows the worst placement of a host failure or a partition. \
     “Served” is the share of successful reads or updates, whichever is lower, of all clients and after any failover. \
+    It is the mean of the seeds, and the other figures are their worst. \
     Latencies are p50 / p99. In a partition, the latencies and the pause are those of the clients that are not cut off.";
 
 /// Returns the whole table, with the figures below each outcome.
@@ -62,11 +63,11 @@ fn add_rows(summary: &mut Summary, cards: &[&Scorecard], to_cell: fn(&Scorecard,
     }
 }
 
-fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
+pub(super) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
     let mut cell = terms::outcome(card, row);
     let pause = row.estimate(&DOWNTIME, None).filter(|pause| pause.value > 0.0 && pause.value.is_finite());
     if let Some(pause) = pause.filter(|_| !row.situation.is_loss_of_hosts()) {
-        cell.text = format!("{}, {} pause", cell.text, terms::format_pause(pause));
+        cell.text = format!("{}, {}", cell.text, terms::describe_pause(pause, Some(row)));
     }
     if row.lost_writes > 0 && row.situation != Situation::PowerLoss && !row.situation.is_operation() {
         cell = TableCell::about_data(format!("{}, loses writes", cell.text), true);
@@ -93,7 +94,7 @@ fn details(row: &SituationRow) -> Vec<String> {
     lines.extend(catch_up.map(|ms| format!("ready after {}", format_value(&CATCH_UP, ms))));
 
     let age = row.estimate(&STALE_AGE, None).filter(|age| age.value > 0.0);
-    lines.extend(age.map(|age| format!("data {}", terms::format_age(age))));
+    lines.extend(age.map(|age| format!("data {}", anomalies::format_age(age))));
     lines.extend(row.estimate(&RPO, None).map(|span| match row.lost_writes {
         _ if span.at_least.is_infinite() => "data unreadable".to_owned(),
         0 if row.lost_claims > 0 => format!("{} lost", format_count(row.lost_claims, "alias claim")),

@@ -21,6 +21,8 @@ pub struct Summary {
     systems: Vec<(String, Vec<TableCell>)>,
     /// The name of the system that the HTML table marks as the choice.
     chosen: Option<String>,
+    /// The statistic of the rows that name none, for the top left cell.
+    corner: &'static str,
 }
 
 impl Summary {
@@ -28,7 +30,12 @@ impl Summary {
     pub const STYLE: &str = include_str!("summary.css");
 
     pub(crate) fn without_rows(systems: impl Iterator<Item = String>) -> Summary {
-        Summary { metrics: Vec::new(), systems: systems.map(|name| (name, Vec::new())).collect(), chosen: None }
+        Summary {
+            metrics: Vec::new(),
+            systems: systems.map(|name| (name, Vec::new())).collect(),
+            chosen: None,
+            corner: "",
+        }
     }
 
     /// Returns a table without rows that has a column for each design.
@@ -38,6 +45,10 @@ impl Summary {
 
     pub(crate) fn with_choice(self, name: Option<&str>) -> Summary {
         Summary { chosen: name.map(str::to_owned), ..self }
+    }
+
+    pub(crate) fn with_corner(self, corner: &'static str) -> Summary {
+        Summary { corner, ..self }
     }
 
     fn render_name(&self, name: &str) -> Html {
@@ -60,7 +71,7 @@ impl Summary {
 
     /// Returns the text table, which has a row for each system if there are many.
     fn terminal_table(&self) -> Table {
-        if self.has_many_systems() { self.table_by_system("") } else { self.table_by_metric() }
+        if self.has_many_systems() { self.table_by_system(self.corner) } else { self.table_by_metric() }
     }
 
     /// Returns whether no cell of the text table has to wrap.
@@ -86,7 +97,7 @@ impl Summary {
             @for indexes in indexes.chunks(indexes.len().div_ceil(table_count).max(1)) {
                 div.scroll.by-system tabindex="0" role="group" aria-label="One row for each system" {
                     table {
-                        thead { tr { td {} @for index in indexes { th scope="col" { (self.metrics[*index].0) } } } }
+                        thead { tr { td { (self.corner) } @for index in indexes { th scope="col" { (self.metrics[*index].0) } } } }
                         tbody {
                             @for (name, entries) in &self.systems {
                                 tr {
@@ -115,7 +126,7 @@ impl Summary {
 
     /// Returns the table with one column per system.
     pub fn table_by_metric(&self) -> Table {
-        let Table { head, rows } = self.table_by_system("");
+        let Table { head, rows } = self.table_by_system(self.corner);
         let column = |index: usize| std::iter::once(&head).chain(&rows).map(|row| row[index].clone()).collect();
         Table { head: column(0), rows: (1..head.len()).map(column).collect() }
     }
@@ -135,7 +146,7 @@ impl Summary {
         html! {
             div.scroll.side-by-side tabindex="0" role="group" aria-label="Systems side by side" {
                 table {
-                    thead { tr { td {} @for (name, _) in &self.systems { th scope="col" { (self.render_name(name)) } } } }
+                    thead { tr { td { (self.corner) } @for (name, _) in &self.systems { th scope="col" { (self.render_name(name)) } } } }
                     tbody {
                         @for (index, (metric, _)) in self.metrics.iter().enumerate() {
                             tr {

@@ -11,7 +11,7 @@ use crate::inputs::ComparisonSettings;
 use crate::report::formatting::format_list;
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
-use crate::table::figures::{FIGURES, Figure, SITUATION_FIGURES, Scope, Unit};
+use crate::table::figures::{FIGURES, Figure, SITUATION_FIGURES, Scope, Source, Unit};
 use crate::wording::description::describe_conditions;
 use crate::wording::figure_text::format_estimate;
 
@@ -21,7 +21,7 @@ pub const METRICS_FILE: &str = "metrics.csv";
 const COLUMNS: [&str; 9] = ["system", "region", "metric", "unit", "value", "low", "high", "conditions", "method"];
 
 /// The version of the way in which the figures are measured. It must change whenever the same design gets other figures.
-const METHOD: &str = "3";
+const METHOD: &str = "4";
 
 /// The factor by which a new method may move a figure.
 const METHOD_TOLERANCE: f64 = 2.0;
@@ -38,9 +38,10 @@ pub fn metrics_table(cards: &[Scorecard], settings: &ComparisonSettings) -> Tabl
     for card in cards {
         let mut entries = Vec::new();
         for (region, name) in &scopes {
-            entries.extend(
-                FIGURES.iter().map(|figure| (*name, figure.key.to_owned(), figure, card.estimate(figure, *region))),
-            );
+            // Without all runs with faults, a share of those runs would be another figure.
+            let figures = FIGURES.iter().filter(|figure| figure.source != Source::Faults || !card.has_skipped_faults);
+            entries
+                .extend(figures.map(|figure| (*name, figure.key.to_owned(), figure, card.estimate(figure, *region))));
         }
         for row in &card.situations {
             for figure in SITUATION_FIGURES {

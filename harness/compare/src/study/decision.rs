@@ -11,7 +11,8 @@ use super::ranking::rank;
 use super::requirement::{Condition, Requirement};
 use crate::inputs::Situation;
 use crate::table::Scorecard;
-use crate::table::figures::{DOWNTIME, Figure, RTO, Source};
+use crate::table::figures::{DOWNTIME, Figure, READS_SERVED, RTO, Source};
+use crate::table::situations::SituationRow;
 
 /// The result for one design.
 #[derive(Clone, Debug, Serialize)]
@@ -90,17 +91,29 @@ pub fn decide(cards: &[Scorecard], requirements: &[Requirement]) -> Vec<Decision
 
 /// Returns the runs of which more could change the answer about a design. One clearly missed requirement settles it.
 pub(super) fn open_sources(card: &Scorecard, requirements: &[Requirement]) -> BTreeSet<Source> {
+    // One seed says little about the user's own faults, but the runs of a real program are expensive.
+    let is_named = |row: &&SituationRow| matches!(row.situation, Situation::Nemesis(_) | Situation::Schedule(_));
+    let mut sources: BTreeSet<Source> = card
+        .situations
+        .iter()
+        .filter(is_named)
+        .filter(|_| !card.is_real)
+        .map(|row| row.source(&READS_SERVED))
+        .collect();
+
     if requirements.is_empty() {
         // A single failover says little about the worst one, but a real program needs several seconds for each.
         let pauses = [(DOWNTIME, Source::HostFailovers), (RTO, Source::RegionFailovers)].into_iter();
         let has_failover = |figure: &Figure| card.value(figure).is_some_and(|ms| ms > 0.0 && ms.is_finite());
-        return pauses.filter(|(figure, _)| has_failover(figure) && !card.is_real).map(|(_, source)| source).collect();
+        sources.extend(pauses.filter(|(figure, _)| has_failover(figure) && !card.is_real).map(|(_, source)| source));
+        return sources;
     }
     let results = Decision::new(card, requirements).results;
     if results.iter().any(|result| result.status == Status::Missed && result.open_sources.is_empty()) {
         return BTreeSet::new();
     }
-    results.into_iter().flat_map(|result| result.open_sources).collect()
+    sources.extend(results.into_iter().flat_map(|result| result.open_sources));
+    sources
 }
 
 /// Returns 0 if a design meets all requirements or there are none, 1 if every design misses one, and otherwise 2.

@@ -3,19 +3,20 @@
 use netsplit_runtime::system::{Level, Offer};
 
 use super::finding::{Assumption, RequirementResult, Status};
+use super::needs::FRESHNESS_FIGURES;
 use super::requirement::{LEVELS, Limit};
 use crate::inputs::Situation;
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
 use crate::table::figures::{
-    DOWNTIME, DUPLICATE_ALIASES, FRESH_AFTER, Figure, LOST_WRITES, MAX_SYNCS, MISSED_OWN_WRITES, READ_P50, READ_P99,
-    REDIRECT_P50, REDIRECT_P99, RPO, RTO, STALE_AGE, STALE_READS, Scope, Source, Unit, WRITE_P50,
+    DOWNTIME, DUPLICATE_ALIASES, Figure, LOST_WRITES, MAX_SYNCS, MISSED_NEW_LINKS, MISSED_OWN_WRITES, READ_P50,
+    READ_P99, REDIRECT_P50, REDIRECT_P99, RPO, RTO, STALE_READS, Scope, Source, TAKEDOWN, Unit, WRITE_P50,
 };
 use crate::table::scorecard::{Guarantee, Property};
 use crate::table::service::Side;
 use crate::table::sightings::Cause;
 use crate::wording::figure_text::{format_estimate, format_interval, format_value};
-use crate::wording::terms;
+use crate::wording::{anomalies, terms};
 
 /// The time of a disk sync, unless the study sets it.
 const DEFAULT_SYNC_MS: f64 = 6.0;
@@ -39,7 +40,7 @@ impl RequirementResult {
             return self;
         }
 
-        let evidence = terms::absence(card, property, situation, "guaranteed");
+        let evidence = anomalies::absence(card, property, situation, "guaranteed");
         if !card.guarantees(property) {
             return RequirementResult::only_observed(&evidence, source);
         }
@@ -70,11 +71,11 @@ impl RequirementResult {
             return self;
         }
 
-        if [STALE_READS, STALE_AGE, MISSED_OWN_WRITES, FRESH_AFTER].contains(figure) {
+        if FRESHNESS_FIGURES.contains(figure) {
             let finding =
                 if value <= 0.0 { self.with_basis(card, Property::FreshReads, situation, source) } else { self };
             return if card.needs_clocks_for_reads() {
-                finding.with_condition(terms::IF_CLOCKS_AGREE)
+                finding.with_condition(anomalies::IF_CLOCKS_AGREE)
             } else {
                 finding
             };
@@ -86,7 +87,7 @@ impl RequirementResult {
         // If every side of a partition acknowledges writes, a write can be in only one region when that region fails.
         let writes_alone = card.partition.is_some_and(|partition| partition.writes == Side::All);
         if *figure == RPO && writes_alone && !card.is_linearizable() {
-            return RequirementResult::only_observed(terms::NONE_SEEN, source);
+            return RequirementResult::only_observed(anomalies::NONE_SEEN, source);
         }
         // The RPO without a situation is that of a lost region.
         let situation = situation.or((*figure == RPO).then_some(&Situation::RegionLoss));
@@ -96,7 +97,7 @@ impl RequirementResult {
 
 pub(super) fn evaluate_aliases(card: &Scorecard) -> Option<RequirementResult> {
     if card.missing_features.contains(&Offer::Claim) {
-        return Some(RequirementResult::missed(terms::duplicate_aliases(card).text));
+        return Some(RequirementResult::missed(anomalies::duplicate_aliases(card).text));
     }
     card.value(&DUPLICATE_ALIASES)?;
 
@@ -159,6 +160,10 @@ pub(super) fn evaluate_limit(
         return evaluate_lost_writes(card, limit);
     }
 
+    if *figure == TAKEDOWN && card.missing_features.contains(&Offer::Delete) {
+        return Some(RequirementResult::missed(anomalies::takedown(card).text));
+    }
+
     let estimate = card.estimate(figure, region)?;
     if *figure == DUPLICATE_ALIASES && value <= 0.0 {
         return evaluate_aliases(card);
@@ -168,10 +173,14 @@ pub(super) fn evaluate_limit(
     let is_met = finding.status == Status::Met;
     let is_stale_in_other_runs = estimate.value <= 0.0 && !card.stale_reads.causes.is_empty();
     if *figure == STALE_READS && is_met && is_stale_in_other_runs {
-        return Some(RequirementResult::met_unless(value <= 0.0, terms::stale_reads(card).text));
+        return Some(RequirementResult::met_unless(value <= 0.0, anomalies::stale_reads(card).text));
     }
     if *figure == MISSED_OWN_WRITES && is_met && value <= 0.0 && card.misses_own_writes {
         return Some(RequirementResult::missed("with jitter or faults"));
+    }
+    let occurs_in_partition = card.during(&Situation::Partition).and_then(|row| row.value(figure)) > Some(0.0);
+    if [MISSED_NEW_LINKS, TAKEDOWN].contains(figure) && is_met && value <= 0.0 && occurs_in_partition {
+        return Some(RequirementResult::missed("by partition"));
     }
     if figure.scope == Scope::Clients {
         finding = with_latency_assumptions(finding, card, figure, estimate.value - value);
@@ -240,7 +249,7 @@ fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<RequirementRes
     // The lasting loss of hosts counts only if the study requires a design to survive it.
     let is_lost = card.lost_writes.causes.iter().any(|cause| ![Cause::HostLoss, Cause::RegionLoss].contains(cause));
     if limit.value <= 0.0 && is_lost {
-        return Some(RequirementResult::missed(terms::lost_writes(card).text));
+        return Some(RequirementResult::missed(anomalies::lost_writes(card).text));
     }
 
     let estimate = card.estimate(&LOST_WRITES, None)?;
@@ -248,7 +257,7 @@ fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<RequirementRes
         return Some(compare_with_limit(&LOST_WRITES, estimate, limit.value));
     }
     let finding = RequirementResult::new(Status::Met, "").with_grounds(card, limit, None, Source::Faults);
-    Some(match terms::describe_lasting_loss(card) {
+    Some(match anomalies::describe_lasting_loss(card) {
         Some(failure) => finding.with_condition(&format!("unless {failure}")),
         None => finding,
     })
@@ -256,9 +265,9 @@ fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<RequirementRes
 
 pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<RequirementResult> {
     let observed = |evidence| RequirementResult::only_observed(evidence, Source::Faults);
-    let text = terms::guarantee(card).text;
+    let text = anomalies::guarantee(card).text;
     let (name, needs_clocks) = match &card.guarantee {
-        Guarantee::Unchecked => return None,
+        Guarantee::Unchecked | Guarantee::Untested { .. } => return None,
         Guarantee::Refuted { converges: true } if required == Level::Eventual => {
             return Some(observed("eventual, less than it claims"));
         }
@@ -276,11 +285,11 @@ pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<
         return Some(RequirementResult::missed(name));
     }
     // No real clocks are close enough to order two updates that follow each other.
-    let fails_with_skew = card.lost_writes.has(Cause::ClockSkew) || card.stale_reads.has(Cause::ClockSkew);
+    let fails_with_skew = card.lost_writes.has(&Cause::ClockSkew) || card.stale_reads.has(&Cause::ClockSkew);
     if needs_clocks && fails_with_skew && required != Level::Eventual {
-        return Some(RequirementResult::missed(format!("only {}", terms::IF_CLOCKS_AGREE)));
+        return Some(RequirementResult::missed(format!("only {}", anomalies::IF_CLOCKS_AGREE)));
     }
-    let assumption = needs_clocks.then(|| Assumption::Condition(terms::IF_CLOCKS_AGREE.to_owned()));
+    let assumption = needs_clocks.then(|| Assumption::Condition(anomalies::IF_CLOCKS_AGREE.to_owned()));
     let open_sources = Vec::from_iter((card.is_real || !card.is_linearizable()).then_some(Source::Faults));
     Some(RequirementResult { assumption, open_sources, ..RequirementResult::new(Status::Met, text) })
 }

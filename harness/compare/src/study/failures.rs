@@ -7,13 +7,13 @@ use crate::inputs::Situation;
 use crate::table::Scorecard;
 use crate::table::figures::{
     AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, LOST_WRITES, READS_ELSEWHERE, READS_SERVED, RPO, RTO, STALE_AGE,
-    STALE_READS, Source, WRITES_ELSEWHERE,
+    STALE_READS, Source, TAKEDOWN, WRITES_ELSEWHERE,
 };
 use crate::table::service::Side;
 use crate::table::sightings::Cause;
-use crate::wording::figure_text::{format_estimate, format_value};
+use crate::wording::figure_text::format_estimate;
 use crate::wording::operations::{OperationLoss, is_stuck};
-use crate::wording::terms;
+use crate::wording::{anomalies, terms};
 
 /// Evaluates a limit that names its situation. Races and clocks can lose a write in any situation.
 pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<RequirementResult> {
@@ -21,8 +21,8 @@ pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Lim
     let promises_no_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && finding.status == Status::Met;
 
     Some(match promises_no_loss {
-        true if card.lost_writes.has(Cause::Race) => RequirementResult::missed("if requests race"),
-        true if card.lost_writes.has(Cause::ClockSkew) => finding.with_condition(terms::IF_CLOCKS_AGREE),
+        true if card.lost_writes.has(&Cause::Race) => RequirementResult::missed("if requests race"),
+        true if card.lost_writes.has(&Cause::ClockSkew) => finding.with_condition(anomalies::IF_CLOCKS_AGREE),
         _ => finding,
     })
 }
@@ -39,7 +39,7 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
         _ => None,
     };
     if let Some((sightings, text)) = sightings.filter(|_| value <= 0.0)
-        && sightings.occurs_with(Cause::of_situation(situation))
+        && sightings.occurs_with(&Cause::of_situation(situation))
     {
         return Some(RequirementResult::missed(text));
     }
@@ -47,7 +47,7 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
     let estimate = row.estimate(figure, region)?;
     // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
     let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
-    if is_unbounded && *situation == Situation::Partition && [RPO, STALE_AGE].contains(figure) {
+    if is_unbounded && *situation == Situation::Partition && [RPO, STALE_AGE, TAKEDOWN].contains(figure) {
         return Some(RequirementResult::missed("unbounded"));
     }
 
@@ -70,13 +70,17 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
 /// limits need not, but the result shows where they do not.
 pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<RequirementResult> {
     let mut finding = evaluate_limit(card, limit)?;
+    if *limit.figure == TAKEDOWN {
+        return Some(with_exceeded_limit(finding, card, limit, &[Situation::Partition]));
+    }
     if ![RPO, LOST_WRITES].contains(limit.figure) {
         return Some(with_exceeded_limit(finding, card, limit, required));
     }
 
     // This includes data that no other region can read.
     let forbids_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
-    if let Some(region) = terms::regions_with_data_loss(card).filter(|_| forbids_loss && finding.status == Status::Met)
+    if let Some(region) =
+        anomalies::regions_with_data_loss(card).filter(|_| forbids_loss && finding.status == Status::Met)
     {
         return Some(RequirementResult::missed(format!("if {region} fails")));
     }
@@ -159,7 +163,7 @@ pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Opti
         Situation::Healthy | Situation::Nemesis(_) | Situation::Schedule(_) => {
             let row = card.during(situation)?;
             let share = row.served()?;
-            let evidence = format!("{} served", format_value(&READS_SERVED, share));
+            let evidence = terms::describe_served(share, row);
             Some(RequirementResult {
                 open_sources: vec![row.source(&READS_SERVED)],
                 ..RequirementResult::met_unless(share < AVAILABLE_SHARE, evidence)

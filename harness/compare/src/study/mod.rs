@@ -5,7 +5,8 @@
 //! | `entry` | Reads typed values, and locates mistakes. |
 //! | `systems`, `deployment`, `situations`, `requirement` | Read the tables of the file. |
 //! | `finding`, `evaluation`, `failures`, `decision` | Evaluate each requirement, also under each failure, and decide about each design. |
-//! | `evidence`, `repair` | Add samples, and look for a parameter that repairs a miss. |
+//! | `needs`, `evidence` | Say which runs a requirement depends on, and make those runs. |
+//! | `repair` | Looks for a parameter that repairs a miss. |
 //! | `ranking`, `recommendation` | Choose a design, and explain the choice. |
 //! | `baseline` | Stores the figures, and finds those that have changed since an earlier comparison. |
 
@@ -17,6 +18,7 @@ mod evaluation;
 mod evidence;
 mod failures;
 mod finding;
+mod needs;
 mod ranking;
 mod recommendation;
 mod repair;
@@ -37,7 +39,7 @@ use crate::inputs::{NamedSituation, Regions, Situation, Traffic};
 pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_FILE, metrics_table};
 pub use decision::{Decision, decide, exit_code};
 use entry::{Entry, Mistake};
-pub use evidence::Investigation;
+pub use evidence::{Investigation, reported_anomalies, unfinished_finalist};
 pub use finding::{RequirementResult, Status};
 pub use recommendation::recommend;
 pub use repair::find_repair;

@@ -8,9 +8,10 @@ use netsplit_runtime::system::parameters::{Domain, Parameter, REGION};
 use super::decision::Decision;
 use super::evidence::Investigation;
 use super::finding::Status;
+use super::needs::is_always_needed;
 use super::ranking::rank;
 use super::requirement::Requirement;
-use crate::experiment::{Experiment, MeasureError};
+use crate::experiment::{Experiment, Goal, MeasureError};
 use crate::inputs::{ComparedSystem, ComparisonSettings};
 use crate::plans::{Run, Scenario};
 use crate::table::{Profile, Scorecard};
@@ -93,15 +94,19 @@ fn run_until_miss(
 ) -> Result<Profile, JobsError<MeasureError>> {
     let save = &|_, _: &_| Ok(());
     let mut profile = experiment.clone().filter(|run| belongs_to(first_kind, run)).run(jobs, save)?;
-    let rest = experiment.clone().filter(|run| !belongs_to(first_kind, run));
+    let is_needed = |run: &Run| {
+        is_always_needed(&run.scenario, &profile.settings)
+            || requirements.iter().any(|requirement| requirement.depends_on(&run.scenario))
+    };
+    let rest = experiment.clone().filter(|run| !belongs_to(first_kind, run) && is_needed(run));
 
     for runs in rest.runs().chunk_by(|a, b| a.scenario.name() == b.scenario.name()) {
         if !misses(&profile, requirements) {
             experiment.add_runs(&mut profile, runs, jobs, save)?;
         }
     }
-    if !misses(&profile, requirements) {
-        experiment.search(&mut profile, jobs, save)?;
+    if !misses(&profile, requirements) && requirements.iter().any(Requirement::is_about_anomalies) {
+        experiment.search(&mut profile, Goal::Until(&|profile| misses(profile, requirements)), jobs, save)?;
     }
 
     // The original design may have passed its first seed too.

@@ -40,6 +40,12 @@ pub(crate) enum Scope {
 pub(crate) enum Source {
     /// The runs without faults.
     Workload,
+    /// The same runs, and those in which every read is a redirect.
+    Redirects,
+    /// The probe of new and deleted links without faults.
+    NewLinks,
+    /// The same probe, for a figure that is a worst case.
+    Takedowns,
     /// The staleness probe.
     Staleness,
     /// The probe in which clients read their own writes.
@@ -66,7 +72,11 @@ impl Source {
     pub(crate) fn is_worst_case(self) -> bool {
         matches!(
             self,
-            Source::HostFailovers | Source::RegionFailovers | Source::Convergence | Source::WorstOfSituation(_)
+            Source::HostFailovers
+                | Source::RegionFailovers
+                | Source::Convergence
+                | Source::Takedowns
+                | Source::WorstOfSituation(_)
         )
     }
 }
@@ -99,8 +109,8 @@ const fn availability(key: &'static str, scope: Scope, source: Source) -> Figure
 
 pub(crate) const READ_P50: Figure = latency("read_p50");
 pub(crate) const READ_P99: Figure = latency("read_p99");
-pub(crate) const REDIRECT_P50: Figure = latency("redirect_p50");
-pub(crate) const REDIRECT_P99: Figure = latency("redirect_p99");
+pub(crate) const REDIRECT_P50: Figure = Figure { source: Source::Redirects, ..latency("redirect_p50") };
+pub(crate) const REDIRECT_P99: Figure = Figure { source: Source::Redirects, ..latency("redirect_p99") };
 pub(crate) const WRITE_P50: Figure = latency("write_p50");
 pub(crate) const WRITE_P99: Figure = latency("write_p99");
 pub(crate) const MEAN_LATENCY: Figure = latency("mean_latency");
@@ -109,6 +119,9 @@ pub(crate) const STALE_READS: Figure = figure("stale_reads", Unit::Share, Scope:
 pub(crate) const FRESH_AFTER: Figure = figure("fresh_after", Unit::Time, Scope::System, Source::Staleness);
 pub(crate) const MISSED_OWN_WRITES: Figure = figure("missed_own_writes", Unit::Share, Scope::System, Source::OwnWrites);
 pub(crate) const CONVERGENCE: Figure = figure("convergence", Unit::Time, Scope::System, Source::Convergence);
+pub(crate) const MISSED_NEW_LINKS: Figure = figure("missed_new_links", Unit::Share, Scope::System, Source::NewLinks);
+pub(crate) const TAKEDOWN: Figure = figure("takedown", Unit::Time, Scope::System, Source::Takedowns);
+pub(crate) const CACHE_HITS: Figure = availability("cache_hits", Scope::System, Source::Workload);
 
 pub(crate) const LOST_WRITES: Figure = anomalies("lost_writes");
 pub(crate) const DUPLICATE_ALIASES: Figure = anomalies("duplicate_aliases");
@@ -136,7 +149,8 @@ pub(crate) const WRITES_SERVED: Figure = availability("writes_served", Scope::Cl
 pub(crate) const STALE_AGE: Figure = figure("stale_age", Unit::Time, Scope::System, Source::Faults);
 pub(crate) const CATCH_UP: Figure = figure("catch_up", Unit::Time, Scope::System, Source::Faults);
 
-/// The figures of a situation. Only an operation has [`CATCH_UP`].
+/// The figures of a situation. Only an operation has [`CATCH_UP`], and only a healthy cluster and a partition have the figures
+/// about links.
 pub(crate) const SITUATION_FIGURES: &[Figure] = &[
     READS_SERVED,
     WRITES_SERVED,
@@ -150,6 +164,8 @@ pub(crate) const SITUATION_FIGURES: &[Figure] = &[
     LOST_WRITES,
     RPO,
     CATCH_UP,
+    MISSED_NEW_LINKS,
+    TAKEDOWN,
 ];
 
 /// The figures that a requirement can name without a situation.
@@ -181,4 +197,7 @@ pub(crate) const FIGURES: &[Figure] = &[
     CROSS_REGION_BYTES,
     REDIRECT_P50,
     REDIRECT_P99,
+    MISSED_NEW_LINKS,
+    TAKEDOWN,
+    CACHE_HITS,
 ];

@@ -4,9 +4,10 @@
 use netsplit_runtime::system::Offer;
 
 use super::figures::{
-    CONVERGENCE, CROSS_REGION_BYTES, DOWNTIME, DUPLICATE_ALIASES, FAILED_RUNS, FRESH_AFTER, Figure, ISOLATED_READS,
-    ISOLATED_WRITES, LOST_WRITES, MAJORITY, MEAN_LATENCY, MESSAGES, MINORITY, MISSED_OWN_WRITES, READS_AFTER_LOSS,
-    READS_ELSEWHERE, REDIRECT_P50, REDIRECT_P99, RPO, RTO, Scope, Unit, WRITES_AFTER_LOSS, WRITES_ELSEWHERE,
+    CACHE_HITS, CONVERGENCE, CROSS_REGION_BYTES, DOWNTIME, DUPLICATE_ALIASES, FAILED_RUNS, FRESH_AFTER, Figure,
+    ISOLATED_READS, ISOLATED_WRITES, LOST_WRITES, MAJORITY, MEAN_LATENCY, MESSAGES, MINORITY, MISSED_OWN_WRITES,
+    READS_AFTER_LOSS, READS_ELSEWHERE, REDIRECT_P50, REDIRECT_P99, RPO, RTO, Scope, Unit, WRITES_AFTER_LOSS,
+    WRITES_ELSEWHERE,
 };
 use super::profile::{Profile, by_seed};
 use super::situations::{Kinds, Runs, latencies, worst_case};
@@ -83,6 +84,7 @@ impl Profile {
             REDIRECT_P50 => self.redirect_latency(region, 50),
             REDIRECT_P99 => self.redirect_latency(region, 99),
             MEAN_LATENCY => self.mean_latency(region),
+            CACHE_HITS => Estimate::share(self.healthy_runs().map(|run| run.figures.cache_hits)),
             MESSAGES => self.per_request(|figures| figures.cost.messages),
             CROSS_REGION_BYTES => self.per_request(|figures| figures.cost.cross_region_bytes),
 

@@ -7,7 +7,7 @@ use netsplit_core::judge::assessment::{AnomalyClass, CrossChecks};
 use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::system::Level;
 
-use super::sightings::Sightings;
+use super::sightings::{Cause, Sightings};
 use crate::inputs::regions::Placement;
 use crate::inputs::{ComparedSystem, ComparisonSettings};
 use crate::judge::Overall;
@@ -34,6 +34,10 @@ pub struct Profile {
     /// The placements that the search has covered.
     pub(crate) searched: Placements,
     pub(crate) observations: Vec<Observation>,
+    /// The planned runs that the decision of a study has not needed.
+    pub(crate) skipped_runs: Vec<Run>,
+    /// Whether that decision has needed only a part of the search, or none of it.
+    pub(crate) has_skipped_search: bool,
 }
 
 /// An anomaly, and a run that had it.
@@ -48,6 +52,10 @@ impl Profile {
     /// Returns the heading of the system's column.
     pub fn label(&self) -> &str {
         &self.compared_system.label
+    }
+
+    pub(crate) fn has_skipped_runs(&self) -> bool {
+        self.has_skipped_search || !self.skipped_runs.is_empty()
     }
 
     /// Returns the occurrence of each anomaly that makes the best example.
@@ -117,6 +125,20 @@ impl Profile {
         families.into_iter().cloned().collect()
     }
 
+    /// Returns the faults after which no run of a user's design ever returned its data. Its guarantee may or may not hold.
+    pub(crate) fn untested_faults(&self) -> Vec<Cause> {
+        let mut is_tested: BTreeMap<Cause, bool> = BTreeMap::new();
+        for run in self.checked_runs().filter(|_| !self.compared_system.is_example()) {
+            let is_conclusive = run.verdict != Some(Overall::Liveness) && run.inconclusive_reason.is_none();
+            *is_tested.entry(Cause::of_run(run)).or_default() |= is_conclusive;
+        }
+        is_tested
+            .into_iter()
+            .filter(|(cause, is_tested)| !is_tested && *cause != Cause::NoFault)
+            .map(|(cause, _)| cause)
+            .collect()
+    }
+
     pub(crate) fn has_deliberate_bug(&self) -> bool {
         self.compared_system.system.claims.iter().any(|claim| claim.weakened)
     }
@@ -151,6 +173,7 @@ impl Profile {
             Observed::Inconclusive => "unknown",
             _ if self.all_anomalies().any(|anomaly| anomaly.name == LOST_WRITE && !is_declared(anomaly)) => "none",
             Observed::NotRefuted if claim.is_disclaimed || self.has_deliberate_bug() => "unknown",
+            Observed::NotRefuted if !self.untested_faults().is_empty() => "unknown",
             Observed::NotRefuted => &claim.name,
             _ if has_converged && is_only_stale && claim.level < Level::Eventual => Level::Eventual.word(),
             _ => "none",

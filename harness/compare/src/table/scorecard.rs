@@ -2,6 +2,7 @@
 //! cannot look at different runs.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use netsplit_core::judge::claims::actual_claims;
 use netsplit_core::settings::{Setting, VariantSettings};
@@ -41,6 +42,8 @@ pub(crate) enum Guarantee {
         excluded_faults: Vec<String>,
         needs_clocks: bool,
     },
+    /// No checker refuted the claim, but no read tested it after these faults.
+    Untested { name: String, faults: Vec<Cause> },
     /// The configuration is documented to lack the guarantee with this name.
     Disclaimed(String),
     /// The design gives up the tested guarantee on purpose, and `name` says what remains. See [`Guarantee::Refuted`] for `converges`.
@@ -110,6 +113,13 @@ pub struct Scorecard {
     pub(crate) defaults: Defaults,
     /// The most that rounding to whole milliseconds has added to a latency.
     pub(crate) rounding_ms: f64,
+    pub(crate) has_redis: bool,
+    /// How long a node serves a link from its cache. It is zero if the nodes have no cache.
+    pub(crate) cache_lifetime: Duration,
+    /// Whether a study has skipped runs that its decision did not need.
+    pub(crate) has_skipped_runs: bool,
+    /// Whether those include the search or runs with faults, so that anomalies may have gone unseen.
+    pub(crate) has_skipped_faults: bool,
 }
 
 impl Scorecard {
@@ -161,7 +171,7 @@ impl Scorecard {
             duplicate_aliases: Sightings::new(profile, DUPLICATE_ALIAS),
             has_checked_reads: profile.share(STALE_READ).runs > 0,
             has_diverged: profile.unreplicated_writes().total.hits > 0,
-            missing_features: [Offer::Retarget, Offer::Claim, Offer::Count]
+            missing_features: [Offer::Retarget, Offer::Delete, Offer::Claim, Offer::Count]
                 .into_iter()
                 .filter(|offer| profile.lacks(*offer))
                 .collect(),
@@ -171,6 +181,11 @@ impl Scorecard {
             region_stop: stop(Situation::RegionLoss, &region_name),
             pair_stop: stop(Situation::TwoNodeLoss, &|run| format!("the pair {}", run.run.scenario.hosts().join("+"))),
             rounding_ms: profile.rounding_ms(),
+            has_redis: compared_system.system.redis.is_some(),
+            cache_lifetime: compared_system.variant().map_or_default(|variant| variant.cache_lifetime),
+            has_skipped_runs: profile.has_skipped_runs(),
+            has_skipped_faults: profile.has_skipped_search
+                || profile.skipped_runs.iter().any(|run| run.scenario.situation().is_some()),
             defaults: Defaults {
                 disk_sync: settings.disk_sync.is_none(),
                 leader: has_regions && compared_system.can_lead_anywhere() && !compared_system.is_real(),
@@ -209,7 +224,7 @@ impl Scorecard {
         let follows = match property {
             // Replicas that converge on the latest timestamp keep the latest write.
             Property::Durability => {
-                !self.lost_writes.is_ordinary() && (orders_writes || self.lost_writes.has(Cause::ClockSkew))
+                !self.lost_writes.is_ordinary() && (orders_writes || self.lost_writes.has(&Cause::ClockSkew))
             }
             Property::FreshReads => self.is_linearizable(),
             Property::UniqueAliases => orders_writes,
@@ -257,6 +272,7 @@ pub(crate) const PING_COUNTER: &str = "ping counter";
 fn guarantee(profile: &Profile, lost_writes: &Sightings, stale_reads: &Sightings) -> Guarantee {
     let Some(claim) = profile.claim() else { return Guarantee::Unchecked };
     let excluded_faults = profile.excluded_faults();
+    let untested_faults = profile.untested_faults();
     let is_linearizable = claim.name == Level::Linearizable.word();
     // The metrics can find what a checker could not decide.
     let has_anomalies = lost_writes.is_ordinary() || stale_reads.is_ordinary();
@@ -271,11 +287,12 @@ fn guarantee(profile: &Profile, lost_writes: &Sightings, stale_reads: &Sightings
         _ if claim.is_disclaimed => Guarantee::Disclaimed(claim.name.clone()),
         Observed::FailsBeyondClaim if excluded_faults.is_empty() => Guarantee::Disclaimed(claim.name.clone()),
         _ if is_contradicted => refuted,
+        _ if !untested_faults.is_empty() => Guarantee::Untested { name: claim.name.clone(), faults: untested_faults },
         Observed::FailsBeyondClaim | Observed::NotRefuted => Guarantee::Holds {
             name: claim.name.clone(),
             excluded_faults,
             needs_clocks: profile.compared_system.needs_synchronized_clocks()
-                || is_linearizable && lost_writes.has(Cause::ClockSkew),
+                || is_linearizable && lost_writes.has(&Cause::ClockSkew),
         },
     }
 }

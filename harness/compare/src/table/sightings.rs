@@ -12,15 +12,15 @@ use crate::metrics::observation::Observation;
 use crate::plans::{Probe, Scenario};
 
 /// The circumstance in which an anomaly occurred.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cause {
     NoFault,
     Partition,
     Crash,
     PowerLoss,
     Pause,
-    /// Another nemesis, or a schedule file.
-    OtherFaults,
+    /// The nemesis or the schedule file with this name.
+    Named(String),
     HostLoss,
     RegionLoss,
     /// A claim or a delete raced with a write, which the design declares as a reason to lose it.
@@ -38,7 +38,7 @@ impl Cause {
             "power-loss" => Cause::PowerLoss,
             "pause" => Cause::Pause,
             "skew" => Cause::ClockSkew,
-            _ => Cause::OtherFaults,
+            _ => Cause::Named(name.to_owned()),
         }
     }
 
@@ -53,13 +53,13 @@ impl Cause {
         }
     }
 
-    fn of_run(Observation { run, timeline, .. }: &Observation) -> Cause {
+    pub(super) fn of_run(Observation { run, timeline, .. }: &Observation) -> Cause {
         match &run.scenario {
             _ if !timeline.is_disturbed => Cause::NoFault,
             // A region can consist of one host.
             scenario if scenario.belongs_to(&Situation::NodeLoss) => Cause::HostLoss,
             Scenario::Situation(situation, _) => Cause::of_situation(situation),
-            Scenario::Probe(Probe::Convergence { .. }) => Cause::Partition,
+            Scenario::Probe(Probe::Convergence { .. } | Probe::Links { .. }) => Cause::Partition,
             scenario => Cause::of_fault(scenario.nemesis()),
         }
     }
@@ -99,17 +99,17 @@ impl Sightings {
         let families = profile.searched.faults.iter().map(Fault::family);
         let mut placements: Vec<Cause> =
             families.filter(|family| !profile.compared_system.rules_out(name, family)).map(Cause::of_fault).collect();
-        placements.retain(|cause| causes.is_disjoint(&[*cause, Cause::NoFault].into()));
+        placements.retain(|cause| !causes.contains(cause) && !causes.contains(&Cause::NoFault));
         Sightings { causes, placements, left_out: profile.searched.left_out }
     }
 
-    pub(crate) fn has(&self, cause: Cause) -> bool {
-        self.causes.contains(&cause)
+    pub(crate) fn has(&self, cause: &Cause) -> bool {
+        self.causes.contains(cause)
     }
 
     /// Returns whether the anomaly can occur with `cause`. An anomaly that needs no fault can occur with any.
-    pub(crate) fn occurs_with(&self, cause: Cause) -> bool {
-        self.has(cause) || self.has(Cause::NoFault)
+    pub(crate) fn occurs_with(&self, cause: &Cause) -> bool {
+        self.has(cause) || self.has(&Cause::NoFault)
     }
 
     /// Returns whether an example needs neither a lasting loss of hosts, nor a declared race, nor a wrong clock.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::figures::{
-    CATCH_UP, DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, READ_P50, READ_P99, READS_SERVED, RPO, SITUATION_FIGURES,
-    STALE_AGE, STALE_READS, Scope, Source, WRITE_P50, WRITE_P99, WRITES_SERVED,
+    CATCH_UP, DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, MISSED_NEW_LINKS, READ_P50, READ_P99, READS_SERVED, RPO,
+    SITUATION_FIGURES, STALE_AGE, STALE_READS, Scope, Source, TAKEDOWN, WRITE_P50, WRITE_P99, WRITES_SERVED,
 };
 use super::profile::{Profile, by_seed, with_example};
 use super::sightings::{Cause, Sightings};
@@ -14,7 +14,7 @@ use crate::metrics::anomaly::{LOST_WRITE, STALE_READ};
 use crate::metrics::observation::Observation;
 use crate::metrics::stream::Stream;
 use crate::metrics::streams::{RequestKind, StreamId};
-use crate::statistics::{Distribution, Estimate, fraction, to_f64, to_ms};
+use crate::statistics::{Distribution, Estimate, Ratio, fraction, to_f64, to_ms, to_u64};
 
 /// Sums of weights are exact to one part in this many.
 const PRECISION: f64 = 1e9;
@@ -36,6 +36,10 @@ pub(crate) struct SituationRow {
     pub(crate) lost_writes: u64,
     /// The most claims that one run lost.
     pub(crate) lost_claims: u64,
+    /// The number of seeds that had every placement.
+    pub(crate) seeds: usize,
+    /// The number of seeds that measured a pause, including those that only repeated a failover.
+    pub(crate) pause_samples: usize,
 }
 
 impl SituationRow {
@@ -58,7 +62,8 @@ impl SituationRow {
         match self.situation {
             Situation::NodeLoss if is_failover => Source::HostFailovers,
             Situation::RegionLoss if is_failover => Source::RegionFailovers,
-            _ if (is_failover || *figure == STALE_AGE) && self.value(figure) > Some(0.0) => {
+            Situation::Healthy if [MISSED_NEW_LINKS, TAKEDOWN].contains(figure) => figure.source,
+            _ if (is_failover || [STALE_AGE, CATCH_UP].contains(figure)) && self.value(figure) > Some(0.0) => {
                 Source::WorstOfSituation(self.index)
             }
             _ => Source::Situation(self.index),
@@ -75,8 +80,10 @@ impl Profile {
     }
 
     pub(crate) fn runs_in(&self, situation: Situation) -> Runs<'_> {
+        // The worst placement is unknown unless all were measured.
+        let is_whole = !self.skipped_runs.iter().any(|run| run.scenario.belongs_to(&situation));
         let is_included = |run: &&Observation| {
-            run.run.scenario.belongs_to(&situation) && run.run.scenario.is_in_table(&self.settings)
+            is_whole && run.run.scenario.belongs_to(&situation) && run.run.scenario.is_in_table(&self.settings)
         };
         Runs { profile: self, list: self.observations.iter().filter(is_included).collect(), situation }
     }
@@ -184,6 +191,8 @@ impl<'a> Runs<'a> {
             estimates,
             lost_writes: self.most_lost_writes(),
             lost_claims,
+            seeds: by_seed(self.iter().filter(|run| !run.run.is_failover), |_| Some(())).count(),
+            pause_samples: by_seed(self.iter(), |run| run.figures.pause).count(),
             situation: self.situation,
         }
     }
@@ -202,9 +211,18 @@ impl<'a> Runs<'a> {
             STALE_AGE => self.unless_only_searched(worst_case(self.iter(), |run| run.figures.stale_age)),
             LOST_WRITES => self.lost_share(),
             RPO => self.recovery_point(region),
-            CATCH_UP => self.iter().filter_map(|run| run.figures.catch_up).reduce(Estimate::max),
+            CATCH_UP => worst_case(self.iter(), |run| run.figures.catch_up),
+            MISSED_NEW_LINKS => {
+                let share = Estimate::share(self.link_probes().map(|run| run.figures.missed_new_links))?;
+                Some(self.profile.unless_ruled_out(share))
+            }
+            TAKEDOWN => worst_case(self.link_probes(), |run| run.figures.takedown),
             _ => None,
         }
+    }
+
+    fn link_probes(&self) -> impl Iterator<Item = &'a Observation> {
+        self.profile.observations.iter().filter(|run| run.run.scenario.probes_links_in(&self.situation))
     }
 
     fn most_lost_writes(&self) -> u64 {
@@ -218,7 +236,7 @@ impl<'a> Runs<'a> {
     }
 
     fn has_example(&self, anomaly: &str) -> bool {
-        self.is_searched() && Sightings::new(self.profile, anomaly).occurs_with(Cause::of_situation(&self.situation))
+        self.is_searched() && Sightings::new(self.profile, anomaly).occurs_with(&Cause::of_situation(&self.situation))
     }
 
     fn is_searched(&self) -> bool {
@@ -237,8 +255,10 @@ impl<'a> Runs<'a> {
         }
     }
 
-    fn highest(&self, of_run: impl Fn(&Observation) -> Option<f64>) -> Option<Estimate> {
-        self.iter().filter_map(of_run).reduce(f64::max).map(Estimate::exact)
+    /// Estimates the highest figure of any run, which is known to reach what that run showed.
+    fn highest(&self, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
+        let highest = self.iter().filter_map(of_run).reduce(Estimate::max)?;
+        Some(Estimate { at_least: highest.value, ..highest })
     }
 
     /// The worst case is unknown unless the test setup works and every placement of the fault was measured.
@@ -256,7 +276,8 @@ impl<'a> Runs<'a> {
             let share = Estimate::share(self.iter().map(|run| run.figures.shares.stale_reads))?;
             return Some(self.profile.unless_ruled_out(share));
         }
-        self.unless_only_searched(self.highest(|run| fraction(run.figures.shares.stale_reads)))
+        let share = self.highest(|run| Estimate::share(std::iter::once(run.figures.shares.stale_reads)))?;
+        self.unless_only_searched(Some(if share.value > 0.0 { share } else { Estimate::exact(0.0) }))
     }
 
     /// One run has too few writes for a share, so the runs are pooled. If no probe lost a write either, the zero is exact.
@@ -274,9 +295,27 @@ impl<'a> Runs<'a> {
     /// Returns the mean over the seeds of each seed's worst share.
     fn served(&self, kinds: Kinds, region: Option<usize>) -> Option<Estimate> {
         let whole_seeds = self.iter().filter(|run| !run.run.is_failover);
-        let seeds = by_seed(whole_seeds, |run| self.profile.served_share(run, kinds, region));
-        let mean = Estimate::mean(seeds.filter_map(|shares| shares.into_iter().reduce(f64::min)))?;
-        Some(Estimate::exact(round_share(mean.value)))
+        let seeds = by_seed(whole_seeds, |run| Some((self.profile.served_share(run, kinds, region)?, run)));
+        let worst_runs: Vec<_> = seeds.filter_map(|runs| runs.into_iter().min_by(|a, b| a.0.total_cmp(&b.0))).collect();
+        let mean = round_share(Estimate::mean(worst_runs.iter().map(|(share, _)| *share))?.value);
+
+        // If the same clients always get all of their requests served, and the others none, chance has no part.
+        let is_selected = |id: &StreamId| kinds(id.kind) && is_in(id, region);
+        let is_all_or_nothing = |(share, run): &(f64, &Observation)| {
+            let mut streams = run.figures.streams.iter().filter(|(id, _)| is_selected(id));
+            (share - mean).abs() < 1.0 / PRECISION
+                && streams.all(|(_, Stream { served, .. })| served.hits == 0 || served.hits == served.all)
+        };
+        if worst_runs.iter().all(is_all_or_nothing) {
+            return Some(Estimate::exact(mean));
+        }
+
+        let to_ratio = |(share, run): &(f64, &Observation)| {
+            let all = run.figures.served(is_selected).all;
+            Ratio { hits: to_u64(share * to_f64(all)), all }
+        };
+        let Estimate { low, high, .. } = Estimate::share(worst_runs.iter().map(to_ratio))?;
+        Some(Estimate::new(mean, low.min(mean), high.max(mean)))
     }
 
     /// Estimates a percentile for the clients that are not cut off.
@@ -288,7 +327,7 @@ impl<'a> Runs<'a> {
             self.highest(|run| {
                 let streams =
                     self.profile.weighted_streams(run, |id| kinds(id.kind) && is_in(id, region) && !id.is_cut_off);
-                weighted_quantile(&streams, f64::from(percent) / 100.0).filter(|_| !run.run.is_failover).map(to_ms)
+                estimate_quantile(&streams, f64::from(percent) / 100.0).filter(|_| !run.run.is_failover)
             })
         };
         Some(estimate?.with_overestimate(self.profile.rounding_ms()))
@@ -302,6 +341,14 @@ pub(super) fn worst_case<'a>(
 ) -> Option<Estimate> {
     let seeds = by_seed(runs, of_run).filter_map(|runs| runs.into_iter().reduce(Estimate::max));
     Estimate::worst_case(&seeds.collect::<Vec<_>>())
+}
+
+/// Estimates a quantile of the latencies of one run, as if its requests were independent.
+fn estimate_quantile(streams: &[(f64, &Stream)], quantile: f64) -> Option<Estimate> {
+    let count: u64 = streams.iter().map(|(_, stream)| stream.served.all).sum();
+    let margin = 1.96 * (quantile * (1.0 - quantile) / to_f64(count)).sqrt();
+    let at = |quantile: f64| weighted_quantile(streams, quantile.clamp(0.0, 1.0)).map(to_ms);
+    Some(Estimate::new(at(quantile)?, at(quantile - margin)?, at(quantile + margin)?))
 }
 
 /// Returns a quantile of the latencies of streams whose weights add up to 1. A failed request takes forever.
@@ -327,7 +374,6 @@ fn weighted_quantile(streams: &[(f64, &Stream)], quantile: f64) -> Option<Durati
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::statistics::Ratio;
 
     #[test]
     fn a_region_counts_by_its_clients_and_a_failure_takes_forever() {

@@ -10,7 +10,8 @@ use crate::table::figures::{DOWNTIME, FAILED_RUNS, RPO, RTO, STALE_AGE};
 use crate::table::scorecard::Guarantee;
 use crate::table::service::{Partition, Side, Stop, Stopped};
 use crate::table::sightings::Cause;
-use crate::wording::terms::{describe_lasting_loss, format_pause};
+use crate::wording::anomalies::{describe_lasting_loss, describe_untested};
+use crate::wording::terms::format_pause;
 
 /// Returns a predicate for each cost, such as `needs a majority`.
 pub(crate) fn of_design(card: &Scorecard) -> Vec<String> {
@@ -26,12 +27,13 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
             costs.push(format!("guarantees nothing under {family}"));
         }
         Guarantee::TradedAway { .. } => costs.push("gives up consistency by design".into()),
+        Guarantee::Untested { faults, .. } => costs.push(format!("is {}", describe_untested(faults))),
         Guarantee::KnownBug => costs.push("has a known bug".into()),
         Guarantee::Holds { excluded_faults, .. } if !excluded_faults.is_empty() => {
             costs.push(format!("guarantees nothing under {}", excluded_faults.join(" or ")));
         }
         _ if has_unnamed_failure(card) => costs.push("failed some runs".into()),
-        Guarantee::Holds { needs_clocks: true, .. } if !losses.has(Cause::ClockSkew) => {
+        Guarantee::Holds { needs_clocks: true, .. } if !losses.has(&Cause::ClockSkew) => {
             costs.push("relies on clocks".into());
         }
         Guarantee::Disclaimed(name) => costs.push(format!("does not guarantee {name}")),
@@ -43,7 +45,7 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
         let is_unreadable = card.value(&RPO).is_some_and(f64::is_infinite);
         let verb = if is_unreadable { "can lose" } else { "loses" };
         let clauses = [(Cause::Race, "requests race"), (Cause::ClockSkew, "clocks differ")].into_iter();
-        let clauses = clauses.filter(|(cause, _)| losses.has(*cause)).map(|(_, clause)| clause.to_owned());
+        let clauses = clauses.filter(|(cause, _)| losses.has(cause)).map(|(_, clause)| clause.to_owned());
         let events: Vec<String> = describe_lasting_loss(card).into_iter().chain(clauses).collect();
         costs.extend((!events.is_empty()).then(|| format!("{verb} writes if {}", events.join(" or "))));
     }
@@ -61,6 +63,7 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
     costs.extend(card.duplicate_aliases.causes.first().map(|_| "gives aliases twice".into()));
     let name = |feature: &Offer| match feature {
         Offer::Retarget => "updates",
+        Offer::Delete => "deletion",
         Offer::Claim => "aliases",
         _ => "click counts",
     };

@@ -21,7 +21,7 @@ pub(crate) enum OperationLoss {
 impl OperationLoss {
     pub(crate) fn of(card: &Scorecard, row: &SituationRow) -> Option<OperationLoss> {
         // A replacement starts with the loss of a host, whose runs send a burst of writes at the worst moment.
-        let is_implied = row.situation == Situation::REPLACEMENT && card.lost_writes.has(Cause::HostLoss);
+        let is_implied = row.situation == Situation::REPLACEMENT && card.lost_writes.has(&Cause::HostLoss);
         match row.value(&RPO) {
             Some(span) if span.is_infinite() => Some(OperationLoss::Old),
             _ => (row.lost_writes > 0 || is_implied).then_some(OperationLoss::New),

@@ -37,6 +37,8 @@ pub struct NodeSettings {
     pub may_miss_deadlines: bool,
     /// Clients may send a request to a different node than the one in the plan.
     pub may_redirect_requests: bool,
+    /// Clients ask the service which node to use.
+    pub discovers_nodes: bool,
     /// The nodes do not publish their role, so netsplit infers the leader from their responses.
     pub infers_leader: bool,
     /// The nodes may be misconfigured, so a run in which no request succeeds is not evidence about the system.
@@ -71,6 +73,7 @@ impl NodeSettings {
         needs_startup_time: false,
         may_miss_deadlines: false,
         may_redirect_requests: false,
+        discovers_nodes: false,
         infers_leader: false,
         may_be_misconfigured: false,
         diagnoses_config: false,

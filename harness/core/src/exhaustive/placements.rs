@@ -114,6 +114,7 @@ fn host_faults(family: &str, hosts: &[String]) -> Vec<Fault> {
         match family {
             "crash" => faults.push(Fault::Crash { hosts }),
             "power-loss" => faults.push(Fault::PowerLoss { hosts, torn_permille: 0 }),
+            "amnesia" => faults.push(Fault::Amnesia { hosts }),
             "pause" => faults.push(Fault::Pause { hosts }),
             _ => {
                 faults

@@ -106,6 +106,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         deadline_ms: to_millis(timing.request_timeout),
         retries_requests: workload.can_use_any_node() && !registry.node_kind().settings().may_redirect_requests,
         setup: phases.setup,
+        past_traffic: None,
         scripts,
         finale: phases.final_ops,
         quiet_phase: phases.quiet_phase,

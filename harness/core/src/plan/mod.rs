@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::{NONE, Schedule};
+use netsplit_runtime::node::skipped_time::PastTraffic;
 use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
@@ -113,6 +114,9 @@ pub struct Plan {
     /// The operations that run once before the main phase. May be empty.
     #[serde(default)]
     pub setup: Vec<Op>,
+    /// The requests before the main phase that have filled the caches. They are not simulated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub past_traffic: Option<PastTraffic>,
     /// The time at which the main phase starts.
     #[serde(default)]
     pub start_ms: u64,

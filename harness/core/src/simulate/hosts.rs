@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::select;
@@ -21,6 +22,7 @@ use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::node::skipped_time::{MAX_AWAITED_LIFETIME, SkippedTime};
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
 use netsplit_runtime::redis::{AppendFsync, EmbeddedRedis, host};
 use netsplit_runtime::system::parameters::{Parameters, Value};
@@ -123,6 +125,7 @@ impl Hosts {
         let parameters = self.parameters;
         let seed = case.seed;
         let system = case.system;
+        let skipped_time = skipped_time(case);
         let start_count = Cell::new(0_u64);
 
         self.add_host(sim, name, move || {
@@ -139,6 +142,7 @@ impl Hosts {
                 net: net.clone(),
                 board: monitor.clone(),
                 lifecycle: operator.start_process(&id),
+                skipped_time: skipped_time.clone(),
             };
 
             monitor.record_process_reset(&id);
@@ -206,6 +210,14 @@ impl Hosts {
     /// Returns the kernel of `host`, if the hosts of this run have kernels.
     pub(super) fn kernel(&self, host: &str) -> Option<Kernel> {
         self.link_conditions.kernel(host)
+    }
+}
+
+fn skipped_time(case: &Case) -> SkippedTime {
+    let expiry = case.settled_at().saturating_sub(Duration::from_millis(case.tick_ms));
+    SkippedTime {
+        warm_up: case.past_traffic.clone().map(|traffic| (case.main_phase().start, Arc::new(traffic))),
+        expiry: (case.variant().cache_lifetime > MAX_AWAITED_LIFETIME).then_some(expiry),
     }
 }
 

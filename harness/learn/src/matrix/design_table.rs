@@ -22,45 +22,37 @@ struct Design {
     system: &'static str,
     /// The situation in which to choose this design, as a sentence.
     choose_if: &'static str,
-    /// Features that the design allows but the example system does not implement.
-    unimplemented_features: &'static [Offer],
 }
 
 const DESIGNS: [Design; 6] = [
     Design {
         name: "Single Redis",
         system: "redis",
-        unimplemented_features: &[],
         choose_if: "The data fits on one Redis server, and clients can wait while it restarts.",
     },
     Design {
         name: "Redis Sentinel",
         system: "redis-failover",
-        unimplemented_features: &[],
         choose_if: "You need automatic failover and can afford to lose the latest writes.",
     },
     Design {
         name: "Quorum",
         system: "quorum",
-        unimplemented_features: &[Offer::Delete],
         choose_if: "You need only reads and writes, with no pause for leader election.",
     },
     Design {
         name: "Raft",
         system: "raft",
-        unimplemented_features: &[],
         choose_if: "You cannot accept lost writes or stale reads, and a majority is usually up.",
     },
     Design {
         name: "CRDT",
         system: "crdt",
-        unimplemented_features: &[],
         choose_if: "Every node must respond at all times, and you accept stale reads, duplicate aliases and overwritten updates.",
     },
     Design {
         name: "Mnesia",
         system: "tables",
-        unimplemented_features: &[],
         choose_if: "Partitions are rare, and you can discard one side's writes after a partition.",
     },
 ];
@@ -74,13 +66,7 @@ fn design_of(system: &System) -> Option<&'static Design> {
 }
 
 fn feature_cell(system: &System, feature: Offer) -> TableCell {
-    if system.offers.contains(&feature) {
-        TableCell::plain("yes")
-    } else if design_of(system).is_some_and(|design| design.unimplemented_features.contains(&feature)) {
-        TableCell::plain("not implemented")
-    } else {
-        TableCell::new("no", true)
-    }
+    if system.offers.contains(&feature) { TableCell::plain("yes") } else { TableCell::new("no", true) }
 }
 
 fn lost_after_disk_loss(row: Option<&MatrixRow>) -> TableCell {
@@ -94,8 +80,8 @@ fn lost_after_disk_loss(row: Option<&MatrixRow>) -> TableCell {
 }
 
 /// The note below the table of designs.
-pub(super) const FOOTNOTE: &str = "The figures are those of `netsplit compare`, for netsplit's own implementations of these designs. \
-     “No” means that the design cannot provide the feature. “Not implemented” means that it could.";
+pub(super) const FOOTNOTE: &str =
+    "The figures are those of `netsplit compare`, for netsplit's own implementations of these designs.";
 
 /// The table of designs, followed by the user's own systems.
 pub struct Designs {
@@ -123,9 +109,7 @@ impl Designs {
         let cards = systems.iter().map(|system| measure(first_seed, system, scope, jobs));
         let mut summary = overview(&cards.collect::<Result<Vec<_>, _>>()?);
 
-        for (name, feature) in [("Compare-and-set", Offer::CompareAndSet), ("Deleting links", Offer::Delete)] {
-            summary.add_row(name, "", systems.iter().map(|system| feature_cell(system, feature)));
-        }
+        summary.add_row("Compare-and-set", "", systems.iter().map(|system| feature_cell(system, Offer::CompareAndSet)));
         let amnesia_row =
             |system: &&System| rows.iter().find(|row| row.system == system.name && row.nemesis == "amnesia");
         let losses = systems.iter().map(amnesia_row).map(lost_after_disk_loss);

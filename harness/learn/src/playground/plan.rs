@@ -54,6 +54,7 @@ fn without_steps(playground: &Playground, scenario: &PageState, system: &System)
             finale: Vec::new(),
             quiet_phase: Vec::new(),
             retries_requests: false,
+            past_traffic: None,
             start_ms: 0,
             length_ms: scenario.start_ms() + WAIT_MS,
             ..case.plan.clone()

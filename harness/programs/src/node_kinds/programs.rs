@@ -65,6 +65,7 @@ impl NodeKind for &ProgramCluster {
             needs_startup_time: true,
             may_miss_deadlines: true,
             may_redirect_requests: true,
+            discovers_nodes: self.discover.is_some(),
             infers_leader: true,
             may_be_misconfigured: true,
             diagnoses_config: true,

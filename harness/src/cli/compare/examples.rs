@@ -5,13 +5,14 @@ use std::path::Path;
 use netsplit_compare::experiment::example::{Example, dir_name};
 use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
+use netsplit_compare::study::{Requirement, reported_anomalies};
 use netsplit_compare::table::{Occurrence, Profile};
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::untrusted::shell_quote;
 use serde_json::json;
 
 use super::jobs_error;
-use super::progress::with_progress;
+use super::progress::with_progress_bar;
 use crate::cli::{Result, interrupt, output, write_error};
 
 /// An anomaly and its shrunk run.
@@ -22,15 +23,19 @@ pub(super) struct ShrunkAnomaly<'a> {
 }
 
 /// Shrinks one occurrence of each anomaly of each system.
-pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>> {
+pub(super) fn shrink_all<'a>(
+    profiles: &'a [Profile],
+    requirements: &[Requirement],
+    jobs: usize,
+) -> Result<Vec<ShrunkAnomaly<'a>>> {
     let anomalies: Vec<(&Profile, Occurrence<'_>)> = profiles
         .iter()
-        .flat_map(|profile| profile.anomalies().into_iter().map(move |first| (profile, first)))
+        .flat_map(|profile| reported_anomalies(profile, requirements).into_iter().map(move |first| (profile, first)))
         .collect();
     if anomalies.is_empty() {
         return Ok(Vec::new());
     }
-    let result = with_progress("Shrinking one example of each anomaly", jobs, |jobs| {
+    let result = with_progress_bar("Shrinking one example of each anomaly", jobs, |jobs| {
         jobs.try_map(&anomalies, |&(profile, occurrence)| {
             Ok(ShrunkAnomaly {
                 profile,

@@ -1,8 +1,8 @@
-//! Prints the results of a comparison. The answer fits on one screen, and comes after any details.
+//! Prints the results of a comparison. The answer fits on one screen, and comes before any details.
 
 use netsplit_compare::inputs::ComparisonSettings;
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly, Summary, describe_change};
-use netsplit_compare::study;
+use netsplit_compare::study::{self, Decision};
 use netsplit_compare::table::{Profile, Scorecard};
 use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_core::report::assessment_text::describe_cross_checks;
@@ -13,42 +13,52 @@ use crate::cli::{print_important, print_info, wrap};
 /// The width of the table and of the text around it.
 const COLUMNS: usize = 80;
 
-pub(super) fn print_results(
+/// Prints the decision of a study, or else the table. Neither needs the examples, which take time to shrink.
+pub(super) fn print_answer(
+    profiles: &[Profile],
+    settings: &ComparisonSettings,
+    decisions: &[Decision],
+    is_detailed: bool,
+) {
+    let cards: Vec<Scorecard> = profiles.iter().map(Scorecard::new).collect();
+    if !decisions.is_empty() {
+        print_section(&side_by_side::grid_title(&cards, settings), &side_by_side::grid(&cards, decisions));
+        print_paragraphs(&study::recommend(&cards, decisions));
+        if is_detailed {
+            print_info("");
+        }
+    }
+
+    if is_detailed || decisions.is_empty() {
+        print_section(&side_by_side::title(profiles, &cards, settings), &side_by_side::overview(&cards));
+        print_paragraphs(&side_by_side::remarks(&cards));
+    }
+    for warning in side_by_side::warnings(profiles) {
+        print_wrapped("", &format!("Warning: {warning}"));
+    }
+}
+
+/// Prints what follows the answer.
+pub(super) fn print_rest(
     profiles: &[Profile],
     settings: &ComparisonSettings,
     conclusions: &Conclusions<'_>,
     is_detailed: bool,
 ) {
-    let Conclusions { cards, anomalies, decisions, changes } = *conclusions;
-    if is_detailed {
-        print_details(profiles, cards, settings, anomalies);
-        print_section("Situations (latencies are p50 / p99)", &side_by_side::situations(cards));
-    }
-
-    if is_detailed || decisions.is_empty() {
-        print_section(&side_by_side::title(profiles, cards, settings), &side_by_side::overview(cards));
-        print_paragraphs(&side_by_side::remarks(cards));
-    }
-
-    if !decisions.is_empty() {
-        if is_detailed {
-            print_info("");
-        }
-        print_section(&side_by_side::grid_title(cards, settings), &side_by_side::grid(cards, decisions));
-        print_paragraphs(&study::recommend(cards, decisions));
-    }
-
+    let Conclusions { cards, anomalies, changes, .. } = *conclusions;
     print_paragraphs(&side_by_side::explanations(conclusions, settings));
-    for warning in side_by_side::warnings(profiles) {
-        print_wrapped("", &format!("Warning: {warning}"));
-    }
-
     print_cross_checks(profiles);
 
     if let Some(changes) = changes {
         print_info("");
         print_wrapped("", &changes.sentences.join(" "));
         changes.list.iter().for_each(|change| print_wrapped("  ", &describe_change(change)));
+    }
+
+    if is_detailed {
+        print_info("");
+        print_section("Situations (latencies are p50 / p99)", &side_by_side::situations(cards));
+        print_details(profiles, cards, settings, anomalies);
     }
 }
 

@@ -401,7 +401,9 @@ impl Expected {
             _ => (0, f64::INFINITY),
         };
 
-        let is_one_sample = failures.iter().all(|run| run.row["seed"] == "0");
+        let samples = failures.iter().map(|run| &run.row["seed"]).collect::<BTreeSet<_>>().len();
+        let is_one_sample = samples == 1;
+        let suffix = if is_one_sample { String::new() } else { format!(", worst of {samples}") };
         let (prefix, tenths) =
             if is_one_sample { ("≥ ", (pause_ms / 100).max(1)) } else { ("", pause_ms.div_ceil(100)) };
         let (cell, label) = match pause {
@@ -409,8 +411,9 @@ impl Expected {
             Pause::Partly => ("partly down".to_owned(), "until restart (some writes)".to_owned()),
             Pause::Ms(0) => ("no pause".to_owned(), "< 0.5 s".to_owned()),
             Pause::Ms(ms) => {
-                let label = if ms < 500 { "< 0.5 s".to_owned() } else { format!("{:.1} s", number / 1000.0) };
-                (format!("{prefix}{}.{} s pause", tenths / 10, tenths % 10), label)
+                let label =
+                    if ms <= 400 { "< 0.5 s".to_owned() } else { format!("{:.1} s", (number / 100.0).ceil() / 10.0) };
+                (format!("{prefix}{}.{} s pause{suffix}", tenths / 10, tenths % 10), label)
             }
         };
         self.cells.insert("One host fails", cell);

@@ -66,6 +66,7 @@ pub(super) fn observe(row: &Row) -> Vec<Observation> {
         quiet_phase: Vec::new(),
         finale_nodes: Vec::new(),
         retries_requests: false,
+        past_traffic: None,
         ..case.plan.clone()
     };
     for host in plan.latencies.iter_mut().flat_map(|link| [&mut link.a, &mut link.b]) {

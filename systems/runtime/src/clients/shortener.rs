@@ -21,6 +21,9 @@ use crate::system::Offer;
 /// The offer of a design whose update does not read first, and so creates a link that does not exist.
 pub const UPSERTS: Offer = Offer::Other("updates that create a link");
 
+/// The offer of a design in which concurrent deletes of one link can all succeed, and no delete has a condition.
+pub const OVERLAPPING_DELETES: Offer = Offer::Other("deletes that need no consensus");
+
 /// The header that carries a lock's fencing token on a PUT. A link remembers the newest token it was written with and
 /// rejects writes with older tokens.
 pub const FENCING_TOKEN: HeaderName = HeaderName::from_static("fencing-token");

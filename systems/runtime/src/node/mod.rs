@@ -5,6 +5,7 @@
 //! | [`disk`], [`journal`] | A host's disk, and durable records stored on it |
 //! | [`clock`], [`rng`] | A wall clock that can be skewed, and seeded random number generators |
 //! | [`lifecycle`] | Deploys, replacements, restores and resizes |
+//! | [`skipped_time`] | Ages the entries of a cache whose lifetime is longer than a run |
 //! | [`monitor`] | Checks the state that nodes report against their invariants |
 //! | [`process`], [`pause`] | The owner of all tasks on a host, and the gate that pauses it |
 //! | `watched`, `fail_stop` | A deterministic watch channel, and stopping a node when its disk fails |
@@ -20,6 +21,7 @@ pub mod monitor;
 pub mod pause;
 pub mod process;
 pub mod rng;
+pub mod skipped_time;
 pub mod watched;
 
 use std::future::Future;
@@ -36,6 +38,7 @@ use crate::node::lifecycle::Lifecycle;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::pause::PauseGate;
+use crate::node::skipped_time::SkippedTime;
 use crate::system::parameters::Parameters;
 
 /// The port on which every node serves HTTP to its clients.
@@ -102,6 +105,8 @@ pub struct Node {
     pub board: InvariantMonitor,
     /// The node's part in deploys, replacements, restores and resizes.
     pub lifecycle: Lifecycle,
+    /// The time that the run skips, by which a cache must age its entries.
+    pub skipped_time: SkippedTime,
 }
 
 impl Node {

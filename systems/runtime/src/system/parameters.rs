@@ -234,6 +234,8 @@ pub struct Consequences {
     pub system: System,
     /// The time for which a node can miss a write although the network is healthy.
     pub convergence_time: Duration,
+    /// How long a node serves a link from its cache. It is zero if the nodes have no cache.
+    pub cache_lifetime: Duration,
     /// The longest time that an election takes, if a parameter determines it.
     pub election_time: Duration,
     /// The only reasons for which the variant may lose a write, or `None` if it does not declare them.
@@ -246,6 +248,7 @@ impl Consequences {
         Consequences {
             system,
             convergence_time: Duration::ZERO,
+            cache_lifetime: Duration::ZERO,
             election_time: Duration::ZERO,
             loss_reasons: Some(&[]),
         }

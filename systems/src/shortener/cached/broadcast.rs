@@ -129,6 +129,7 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
             node: node.clone(),
             policy,
         };
+        links.cache.follow_skipped_time(&node, |traffic| traffic.hourly_reads.get(&*node.id).copied().unwrap_or(0));
         watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
         let member = links.clone();
         node.lifecycle.on_members(async move |list| {

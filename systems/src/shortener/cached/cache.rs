@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
+use netsplit_runtime::causes;
+use netsplit_runtime::net::message_log;
+use netsplit_runtime::node::skipped_time::{PastTraffic, SkippedTime};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::store::Store;
 use crate::annotations::storage::{StoredValue, Version};
 use crate::node::monitor::states::StateLog;
+use crate::node::{Node, spawn};
 use crate::shortener::Unavailable;
 use crate::sync::Mutex;
 
@@ -48,6 +52,8 @@ struct CachedEntry {
     entry: Entry,
     /// When Redis last confirmed the entry, or `None` if the entry must be revalidated.
     validated_at: Option<Instant>,
+    /// The part of the entry's age that the run has skipped.
+    skipped_age: Duration,
 }
 
 impl Cache {
@@ -65,8 +71,53 @@ impl Cache {
 
     /// Returns the cached entry for a link if it does not need revalidation.
     pub(super) fn get_fresh(&self, code: &str) -> Option<Entry> {
-        let age = self.entries().get(code)?.validated_at?.elapsed();
-        if age <= self.ttl { self.get_any_age(code) } else { None }
+        let age = self.entries().get(code).and_then(|cached| Some(cached.validated_at?.elapsed() + cached.skipped_age));
+        let is_fresh = age.is_some_and(|age| age <= self.ttl);
+        self.state_log.report_cache_lookup(is_fresh);
+        if is_fresh { self.get_any_age(code) } else { None }
+    }
+
+    /// Ages the entries whenever the run skips time. `hourly_reads` returns the past reads that reached this cache.
+    pub(super) fn follow_skipped_time(&self, node: &Node, hourly_reads: impl FnOnce(&PastTraffic) -> u32) {
+        let SkippedTime { warm_up, expiry } = node.skipped_time.clone();
+        // A process that starts later begins with an empty cache.
+        let time_until = |moment: Duration| moment.checked_sub(message_log::now());
+
+        if let Some((moment, traffic)) = warm_up
+            && let Some(delay) = time_until(moment)
+        {
+            let (cache, hourly_reads, mut rng) = (self.clone(), hourly_reads(&traffic), node.rng.clone());
+            spawn(async move {
+                causes::sleep("earlier traffic", delay).await;
+                for (code, share) in &traffic.key_shares {
+                    cache.set_age(code, traffic.draw_age(*share, hourly_reads, cache.ttl, &mut rng));
+                }
+            });
+        }
+
+        if let Some(delay) = expiry.and_then(time_until) {
+            let cache = self.clone();
+            spawn(async move {
+                tokio::time::sleep(delay).await;
+                cache.mark_all_stale();
+            });
+        }
+    }
+
+    /// Gives a link's entry this age. An entry without an age has expired long ago, and is evicted.
+    fn set_age(&self, code: &str, age: Option<Duration>) {
+        let mut entries = self.entries();
+        match (entries.get_mut(code), age) {
+            (Some(cached), Some(age)) => {
+                cached.validated_at = Some(Instant::now());
+                cached.skipped_age = age;
+            }
+            (Some(_), None) => {
+                entries.remove(code);
+                self.state_log.record_value(code, None);
+            }
+            (None, _) => {}
+        }
     }
 
     /// Stores an entry that recently came from Redis, unless a newer version is cached. Returns the newer of the two
@@ -77,8 +128,11 @@ impl Cache {
             Some(cached_entry) if cached_entry.entry.version > entry.version => cached_entry.entry.clone(),
             _ => {
                 self.state_log.report_value(code, Some(entry.describe()));
-                entries
-                    .insert(code.to_owned(), CachedEntry { entry: entry.clone(), validated_at: Some(Instant::now()) });
+                let validated_at = Some(Instant::now());
+                entries.insert(
+                    code.to_owned(),
+                    CachedEntry { entry: entry.clone(), validated_at, skipped_age: Duration::ZERO },
+                );
                 entry
             }
         }

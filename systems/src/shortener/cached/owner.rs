@@ -126,6 +126,10 @@ fn start(node: Node, config: VariantConfig) -> NodeFuture {
             recent_writes: Arc::default(),
             config,
         };
+        // The reads of all nodes reach the owner of their link.
+        links
+            .cache
+            .follow_skipped_time(&node, |traffic| traffic.hourly_reads.values().copied().fold(0, u32::saturating_add));
         watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
         let member = links.clone();
         let own_node = node.clone();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use netsplit_runtime::node::skipped_time::MAX_AWAITED_LIFETIME;
 use netsplit_runtime::system::parameters::{
     Consequences, Design, Domain, Parameter, Parameters, REGION, Value, Weakness,
 };
@@ -17,7 +18,7 @@ const TTL: Parameter = Parameter {
     name: "ttl",
     about: "How long a node serves a cached link before it asks Redis again. Updates reach the caches sooner, unless a \
             fault intervenes.",
-    domain: Domain::Duration(Duration::ZERO, Duration::from_mins(10)),
+    domain: Domain::Duration(Duration::ZERO, Duration::from_hours(24)),
     default: "400ms",
 };
 
@@ -69,5 +70,7 @@ fn derive(mut system: System, parameters: Parameters) -> Consequences {
         system.redis = Some(FsyncPolicy::EverySecond);
         system.claims = const { &[claims::holds(Level::Timeline, WITHOUT_POWER_LOSS)] };
     }
-    Consequences { convergence_time: ttl(parameters), ..Consequences::new(system) }
+    let cache_lifetime = ttl(parameters);
+    let convergence_time = if cache_lifetime <= MAX_AWAITED_LIFETIME { cache_lifetime } else { Duration::ZERO };
+    Consequences { convergence_time, cache_lifetime, ..Consequences::new(system) }
 }

@@ -1,5 +1,7 @@
 //! The catalog entry of `quorum`: its guarantees, and the text for listings and reports.
 
+use netsplit_runtime::clients::shortener::OVERLAPPING_DELETES;
+
 use super::startup::start;
 use crate::system::description::SystemDescription;
 use crate::system::{Offer, System, claims};
@@ -9,9 +11,9 @@ pub const QUORUM: System = System {
     name: "quorum",
     about: "link shortener with a replica on every node and majority quorums for reads and writes (ABD)",
     gives_up: "availability without a majority, and operations that need consensus (aliases, compare-and-set, \
-               deletion, counts)",
+               counts)",
     source: "Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997",
-    offers: &[Offer::Links, Offer::Retarget],
+    offers: &[Offer::Links, Offer::Retarget, Offer::Delete, OVERLAPPING_DELETES],
     redis: None,
     leads: false,
     claims: claims::ALWAYS_LINEARIZABLE,

@@ -182,7 +182,7 @@ impl Coordinator {
                 for (author, reply) in authors.iter().zip(replies) {
                     let member = reply.view.member(author);
                     for Record { code, held } in records {
-                        self.monitor.record_counted(&member, LINK_VERSION_LABEL, code, held.version.time);
+                        self.monitor.record_counted(&member, LINK_VERSION_LABEL, code, held.version.rank());
                     }
                 }
             }
@@ -219,7 +219,7 @@ impl Coordinator {
             if let Request::Store(records) = &request.message {
                 let member = reply.view.member(replica_id);
                 for Record { code, held } in records {
-                    self.monitor.record_acknowledged_by(&member, LINK_VERSION_LABEL, code, (held.version.time, 0));
+                    self.monitor.record_acknowledged_by(&member, LINK_VERSION_LABEL, code, held.version.rank());
                 }
             }
             return Some((replica_id.clone(), reply));

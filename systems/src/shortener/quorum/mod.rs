@@ -20,8 +20,9 @@
 //! | [`buggy`], [`buggy_operations`] | Buggy variants |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 //!
-//! A register cannot provide consensus, so aliases, compare-and-set and deletion are not supported. Redirects are not
-//! counted, because an increment also needs more than a register.
+//! A register cannot provide consensus, so aliases and compare-and-set are not supported. Redirects are not counted,
+//! because an increment also needs more than a register. A delete stores a tombstone, and concurrent deletes of one link can
+//! all succeed.
 //!
 //! Creating a link is supported. Creates for the same code carry the same URL and the lowest possible version, so
 //! repeated or delayed creates change nothing. If two *different* URLs have the same code, a later create is rejected.
@@ -54,22 +55,25 @@ use super::{Links, Target, Unavailable, WriteResult};
 pub use catalog::QUORUM;
 use coordinator::NoQuorumError;
 use register::Register;
+use version::Versioned;
 
 netsplit_runtime::hooks_of!("quorum");
 
 #[async_trait]
 impl Links for Register {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        match self.read(code).await.map_err(no_effect_error)? {
-            Some(current_value) if current_value.url == url => Ok(WriteResult::Done),
-            Some(current_value) => Ok(WriteResult::Refused(Some(current_value.url))),
-            None => self.write_first(code, url).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error),
-        }
+        let tombstone = match self.read(code).await.map_err(no_effect_error)? {
+            Some(Versioned { url: Some(current_url), .. }) if current_url == url => return Ok(WriteResult::Done),
+            Some(Versioned { url: Some(current_url), .. }) => return Ok(WriteResult::Refused(Some(current_url))),
+            tombstone => tombstone.map(|tombstone| tombstone.version),
+        };
+        self.begin_generation(code, Some(url), tombstone.as_ref()).await.map_err(unknown_outcome_error)?;
+        Ok(WriteResult::Done)
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let value = self.read(code).await.map_err(no_effect_error)?;
-        Ok(value.map(|value| value.url.into()))
+        Ok(value.and_then(|value| value.url).map(Target::from))
     }
 
     /// This system does not count redirects, so a lookup is the same as following the link.
@@ -78,16 +82,23 @@ impl Links for Register {
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let latest_value = if self.reads_before_update() {
-            let Some(value) = self.query(code).await.map_err(no_effect_error)?.highest_value else {
+        let mut latest_version = None;
+        if self.reads_before_update() {
+            latest_version = self.query_existing(code).await.map_err(no_effect_error)?;
+            if latest_version.is_none() {
                 return Ok(WriteResult::Absent);
-            };
-            Some(value)
-        } else {
-            None
+            }
+        }
+        self.write(code, url, latest_version.as_ref()).await.map_err(unknown_outcome_error)?;
+        Ok(WriteResult::Done)
+    }
+
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
+        let Some(version) = self.query_existing(code).await.map_err(no_effect_error)? else {
+            return Ok(WriteResult::Absent);
         };
-        let latest_version = latest_value.as_ref().map(|value| &value.version);
-        self.write(code, url, latest_version).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error)
+        self.begin_generation(code, None, Some(&version)).await.map_err(unknown_outcome_error)?;
+        Ok(WriteResult::Done)
     }
 }
 

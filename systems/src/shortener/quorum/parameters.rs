@@ -3,7 +3,9 @@
 //! Sources: Gifford, "Weighted voting for replicated data" (1979), for the overlap of quorums, and `DeCandia` et al. 2007
 //! (Dynamo) for timestamps, hints and sloppy quorums.
 
-use netsplit_runtime::clients::shortener::UPSERTS;
+use std::time::Duration;
+
+use netsplit_runtime::clients::shortener::{OVERLAPPING_DELETES, UPSERTS};
 use netsplit_runtime::system::parameters::{
     Consequences, Design, Domain, Hazard, Parameter, Parameters, REGIONS, Value, Weakness,
 };
@@ -27,7 +29,7 @@ const R: Parameter = Parameter {
 
 const W: Parameter = Parameter {
     name: "w",
-    about: "The replicas that must have a write on disk before it is acknowledged.",
+    about: "The replicas that must have a write before it is acknowledged.",
     domain: Domain::Quorum,
     default: "majority",
 };
@@ -63,6 +65,14 @@ const HANDOFF: Parameter = Parameter {
     default: "true, unless the other parameters make reads linearizable",
 };
 
+const FSYNC: Parameter = Parameter {
+    name: "fsync",
+    about: "When a replica syncs its disk: before it acknowledges a write, every second, or every 10 s. `periodic` is the \
+            default of Cassandra's `commitlog_sync`.",
+    domain: Domain::Choice(&["always", "everysec", "periodic"]),
+    default: "always",
+};
+
 const NO_HANDOFF: (&str, Value) = (HANDOFF.name, Value::Switch(false));
 const IS_SLOPPY: (&str, Value) = (SLOPPY.name, Value::Switch(true));
 const LAST_WRITE_WINS: (&str, Value) = (VERSIONS.name, Value::Word("timestamp-after-read"));
@@ -73,7 +83,22 @@ pub(super) const LWW: Parameters = Parameters(&[LAST_WRITE_WINS]);
 pub(super) const SLOPPY_QUORUMS: Parameters = Parameters(&[IS_SLOPPY]);
 pub(super) const SLOPPY_LWW: Parameters = Parameters(&[LAST_WRITE_WINS, IS_SLOPPY]);
 
+const SYNCS_EVERY_SECOND: Weakness = Weakness {
+    parameter: FSYNC.name,
+    value: Some(Value::Word("everysec")),
+    effect: "a replica acknowledges a write at once, but syncs its disk only once per second",
+    safer_values: &[Value::Word("always")],
+    hazard: Some(Hazard::Fault("power-loss")),
+    example: None,
+};
+
 const WEAKNESSES: &[Weakness] = &[
+    SYNCS_EVERY_SECOND,
+    Weakness {
+        value: Some(Value::Word("periodic")),
+        effect: "a replica acknowledges a write at once, but syncs its disk only every 10 s",
+        ..SYNCS_EVERY_SECOND
+    },
     Weakness {
         parameter: SLOPPY.name,
         value: Some(Value::Switch(true)),
@@ -142,7 +167,7 @@ const WEAKNESSES: &[Weakness] = &[
 
 pub(crate) const DESIGN: Design = Design {
     system: QUORUM.name,
-    parameters: &[R, W, READ_REPAIR, VERSIONS, SLOPPY, HANDOFF, REGIONS],
+    parameters: &[R, W, READ_REPAIR, VERSIONS, SLOPPY, HANDOFF, REGIONS, FSYNC],
     weaknesses: WEAKNESSES,
     presets: &[
         ("quorum-no-write-back", NO_WRITE_BACK),
@@ -170,6 +195,11 @@ impl VariantConfig {
             Some("each") => QuorumRule::Each,
             _ => QuorumRule::Any(parameters.count(parameter, replica_count).unwrap_or(majority(replica_count))),
         };
+        let sync_interval = match parameters.word(&FSYNC) {
+            Some("everysec") => Some(Duration::from_secs(1)),
+            Some("periodic") => Some(Duration::from_secs(10)),
+            _ => None,
+        };
         let config = VariantConfig {
             read_quorum: quorum_rule(&R),
             write_quorum: quorum_rule(&W),
@@ -183,7 +213,8 @@ impl VariantConfig {
                 Some("timestamp-after-read") => VersionSource::WallClock,
                 _ => VersionSource::Counter,
             },
-            sync_before_ack: true,
+            sync_before_ack: sync_interval.is_none(),
+            sync_interval,
             is_sloppy: parameters.switch(&SLOPPY) == Some(true),
             hinted_handoff: None,
             refill: Refill::BeforeServing,
@@ -253,6 +284,15 @@ fn linearizable_claims(config: &VariantConfig, parameters: Parameters, region_si
     }
 }
 
+/// Removes power loss from the faults that `claims` cover.
+fn without_power_loss(claims: &[Claim]) -> &'static [Claim] {
+    let narrow = |claim: &Claim| {
+        let families: Vec<&str> = claim.under.iter().copied().filter(|family| *family != "power-loss").collect();
+        Claim { under: families.leak(), ..*claim }
+    };
+    claims.iter().map(narrow).collect::<Vec<_>>().leak()
+}
+
 fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, &'static str> {
     let region_sizes = region_sizes(parameters, replica_count);
     let config = VariantConfig::new(parameters, &region_sizes);
@@ -262,7 +302,9 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     let needs_clocks = config.version_source != VersionSource::Counter;
     let story = describe(&config, &region_sizes);
     let offers = match config.version_source {
-        VersionSource::WallClockWithoutRead => &[Offer::Links, Offer::Retarget, UPSERTS],
+        VersionSource::WallClockWithoutRead => {
+            &[Offer::Links, Offer::Retarget, Offer::Delete, OVERLAPPING_DELETES, UPSERTS]
+        }
         _ => QUORUM.offers,
     };
     let loss_reasons = Some(loss_reasons(&config, &region_sizes));
@@ -274,7 +316,10 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
         (Some(_), true) => const { &[claims::holds(Level::Eventual, claims::WITHOUT_SKEW)] },
         (Some(_), false) => claims::EVENTUAL,
     };
-    let gives_up = if is_linearizable {
+    let claims = if config.sync_before_ack { claims } else { without_power_loss(claims) };
+    let gives_up = if is_linearizable && !config.sync_before_ack {
+        "its latest writes in a power loss, availability without its quorums, and operations that need consensus"
+    } else if is_linearizable {
         "availability without its quorums, and operations that need consensus"
     } else if config.is_sloppy || !config.read_quorum.overlaps(config.write_quorum, &region_sizes) {
         "fresh reads, and an update can lose to an earlier one that it did not see"

@@ -19,9 +19,9 @@ pub(super) struct Register {
 }
 
 /// The result of querying a read quorum for a link.
-pub(super) struct QueryResult {
+struct QueryResult {
     /// The value with the highest version.
-    pub(super) highest_value: Option<Versioned>,
+    highest_value: Option<Versioned>,
     /// The responding replicas that have the highest version.
     holders: Vec<Arc<str>>,
     view: Arc<View>,
@@ -34,7 +34,7 @@ impl Register {
     }
 
     /// Runs the first phase of a read or write, which finds the highest version in a read quorum.
-    pub(super) async fn query(&self, code: &str) -> Result<QueryResult, NoQuorumError> {
+    async fn query(&self, code: &str) -> Result<QueryResult, NoQuorumError> {
         let Round { replies, view } =
             self.coordinator.request_quorum(&Request::Query(code.to_owned()), Access::Read).await?;
         let values: Vec<(Arc<str>, Versioned)> =
@@ -57,7 +57,21 @@ impl Register {
     /// The write-back is skipped if a write quorum has already reported that version. Replicas report only durable
     /// values, so the write-back would be redundant.
     pub(super) async fn read(&self, code: &str) -> Result<Option<Versioned>, NoQuorumError> {
-        let QueryResult { highest_value: highest, holders, view } = self.query(code).await?;
+        self.write_back(code, self.query(code).await?).await
+    }
+
+    /// Runs the first phase of a write to an existing link, and returns the link's version.
+    ///
+    /// A write that finds a tombstone stores nothing, so it ends as a read does.
+    pub(super) async fn query_existing(&self, code: &str) -> Result<Option<Version>, NoQuorumError> {
+        match self.query(code).await? {
+            QueryResult { highest_value: Some(Versioned { version, url: Some(_) }), .. } => Ok(Some(version)),
+            result => self.write_back(code, result).await.map(|_tombstone| None),
+        }
+    }
+
+    async fn write_back(&self, code: &str, result: QueryResult) -> Result<Option<Versioned>, NoQuorumError> {
+        let QueryResult { highest_value: highest, holders, view } = result;
         let holders_form = |access| self.coordinator.quorum(access, &view).is_met_by(&holders);
         let has_enough_holders = match self.variant.read_repair {
             ReadRepair::Always => holders_form(Access::Write),
@@ -82,16 +96,19 @@ impl Register {
         url: &str,
         latest_version: Option<&Version>,
     ) -> Result<(), NoQuorumError> {
-        self.store(
-            code,
-            Versioned { version: self.version_generator.next_version(latest_version), url: url.to_owned() },
-        )
-        .await
+        let version = self.version_generator.next_version(latest_version);
+        self.store(code, Versioned { version, url: Some(url.to_owned()) }).await
     }
 
-    /// Stores the first URL of a link.
-    pub(super) async fn write_first(&self, code: &str, url: &str) -> Result<(), NoQuorumError> {
-        self.store(code, Versioned { version: self.version_generator.first_version(), url: url.to_owned() }).await
+    /// Stores the first URL of a link, or its tombstone if there is no `url`.
+    pub(super) async fn begin_generation(
+        &self,
+        code: &str,
+        url: Option<&str>,
+        latest_version: Option<&Version>,
+    ) -> Result<(), NoQuorumError> {
+        let version = self.version_generator.first_version(latest_version);
+        self.store(code, Versioned { version, url: url.map(str::to_owned) }).await
     }
 }
 

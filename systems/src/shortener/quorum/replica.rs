@@ -1,14 +1,15 @@
 //! A replica, which stores the highest version of each link that this node has received.
 //!
-//! A write is appended to the journal and synced before it is applied in memory, so a replica serves only durable
+//! By default, a write is appended to the journal and synced before it is applied in memory, so a replica serves only durable
 //! values. Otherwise a read could return a value that a power loss later erases.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::{Arc, MutexGuard};
+use std::time::Duration;
 
 use netsplit_runtime::annotations::storage::Place;
-use netsplit_runtime::sometimes;
+use netsplit_runtime::{causes, sometimes};
 use serde::{Deserialize, Serialize};
 
 use super::message::{Reply, Request};
@@ -109,9 +110,17 @@ impl Replica {
         }
     }
 
-    /// Returns the time component of the link's stored version.
-    pub(super) fn version_time(&self, code: &str) -> Option<u64> {
-        self.lock_links().get(code).map(|value| value.version.time)
+    /// Returns the rank of the link's stored version.
+    pub(super) fn rank(&self, code: &str) -> Option<(u64, u64)> {
+        self.lock_links().get(code).map(|value| value.version.rank())
+    }
+
+    /// Syncs the journal once in each `interval`. Never returns.
+    pub(super) async fn sync_periodically(self, interval: Duration) {
+        loop {
+            causes::sleep("sync timer", interval).await;
+            self.fail_stop.unwrap_or_halt(self.journal.sync().await).await;
+        }
     }
 
     /// Returns the records of all links.

@@ -16,7 +16,7 @@ use super::variant::VariantConfig;
 use super::version::VersionGenerator;
 use super::view::{DurableView, View};
 use crate::node::fail_stop::FailStop;
-use crate::node::{Node, NodeFuture};
+use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 use crate::shortener::api;
 
@@ -41,9 +41,10 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
         let state_log = node.state_log();
         let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?
             .with_state_log(state_log, variant.version_source);
-        node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| {
-            replica.version_time(code).map(|time| (time, 0))
-        });
+        match variant.sync_interval {
+            Some(interval) => _ = spawn(replica.clone().sync_periodically(interval)),
+            None => node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| replica.rank(code)),
+        }
 
         let view = DurableView::open(&node.disk)?;
         view.merge(&View::of_member(node.lifecycle.member()))?;

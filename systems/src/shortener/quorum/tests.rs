@@ -28,8 +28,8 @@ const ABD: Parameters = Parameters::DEFAULTS;
 const URL: &str = "https://example.com";
 
 fn record(time: u64, url: &str) -> Record {
-    let version = Version { time, writer: "n1".into(), incarnation: 1, sequence: 0 };
-    Record { code: "code".into(), held: Versioned { version, url: url.into() } }
+    let version = Version { generation: 0, time, writer: "n1".into(), incarnation: 1, sequence: 0 };
+    Record { code: "code".into(), held: Versioned { version, url: Some(url.into()) } }
 }
 
 fn open_replica(disk: &SimulatedDisk) -> Replica {
@@ -43,7 +43,7 @@ fn store(replica: &Replica, record: Record) -> Option<Reply> {
 
 fn stored_url(replica: &Replica) -> Option<String> {
     match replica.handle_request(Request::Query("code".into())).now_or_never() {
-        Some(Reply::Held(value)) => value.map(|value| value.url),
+        Some(Reply::Held(value)) => value.and_then(|value| value.url),
         reply => panic!("expected the stored value in response to a query, got {reply:?}"),
     }
 }
@@ -253,4 +253,34 @@ fn a_local_quorum_needs_a_majority_of_its_own_region_only() {
 fn an_each_quorum_needs_a_majority_of_every_region() {
     assert_eq!(creates_succeed("each", &["n3"]), [true, true]);
     assert_eq!(creates_succeed("each", &["n5"]), [false, false]);
+}
+
+#[test]
+fn a_link_stays_deleted_after_any_concurrent_update_and_can_be_created_again() {
+    for delay_ms in (0..60).step_by(5) {
+        let mut cluster = Cluster::start_node(3, |node| start(node, ABD));
+        let targets = cluster.run_client(move |net: Net| async move {
+            let [n1, n2, n3]: [Arc<str>; 3] = ["n1".into(), "n2".into(), "n3".into()];
+            let [mut first, mut second] = [(); 2].map(|()| Client::new(net.clone(), Duration::from_secs(1)));
+            let (mut deleter, mut updater) = (LinkClient::new(&mut first), LinkClient::new(&mut second));
+            let code = short_code(URL);
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            deleter.create(&n1, URL).await.unwrap();
+            updater.follow(&n3, &code).await.unwrap();
+
+            // The name of n3 would win a tie between the two versions.
+            let update = async {
+                tokio::time::sleep(Duration::from_millis(delay_ms)).await;
+                updater.retarget(&n3, &code, "https://new.org").await
+            };
+            let (deleted, updated) = futures::join!(deleter.delete(&n1, &code), update);
+            assert!(deleted == Ok(WriteResult::Done) && updated.is_ok());
+
+            let after_delete = deleter.follow(&n2, &code).await.unwrap();
+            assert_eq!(deleter.delete(&n2, &code).await, Ok(WriteResult::Absent));
+            assert_eq!(deleter.create(&n2, URL).await, Ok(WriteResult::Done));
+            [after_delete, deleter.follow(&n3, &code).await.unwrap()]
+        });
+        assert_eq!(targets, [None, Some(URL.to_owned())], "{delay_ms} ms");
+    }
 }

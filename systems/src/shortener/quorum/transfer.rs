@@ -66,7 +66,8 @@ impl Transfer {
     }
 
     fn start_serving(&self) {
-        let versions = self.server.replica.records().into_iter().map(|record| (record.code, record.held.version.time));
+        let versions =
+            self.server.replica.records().into_iter().map(|record| (record.code, record.held.version.rank()));
         self.node.board.check_refilled(self.node.lifecycle.member(), LINK_VERSION_LABEL, versions.collect());
         self.node.state_log().report_decision(None, "started to serve from a new disk".to_owned());
         self.server.set_refilling(false);

@@ -1,5 +1,7 @@
 //! The settings in which the variants of `quorum` differ.
 
+use std::time::Duration;
+
 use super::quorums::QuorumRule;
 use super::version::VersionSource;
 
@@ -16,6 +18,8 @@ pub(super) struct VariantConfig {
     pub(super) version_source: VersionSource,
     /// Whether a replica syncs a write to disk before acknowledging it.
     pub(super) sync_before_ack: bool,
+    /// The time between two syncs of a replica that does not promise to sync each write.
+    pub(super) sync_interval: Option<Duration>,
     /// Whether a hint counts toward a quorum.
     pub(super) is_sloppy: bool,
     /// The handoff policy for hints, or `None` if hinted handoff is disabled.

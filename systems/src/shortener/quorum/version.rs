@@ -14,6 +14,9 @@ use crate::node::journal::JournalError;
 /// The version of a write. Versions are compared field by field, in declaration order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Version {
+    /// How often the link has been deleted or created again. A delete thus wins over every update that did not see it.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(super) generation: u64,
     /// One more than the highest time that the writer saw, or the writer's wall-clock time.
     pub(super) time: u64,
     /// The node that made the write. This breaks ties between nodes that saw the same version.
@@ -25,18 +28,31 @@ pub(super) struct Version {
     pub(super) sequence: u64,
 }
 
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+impl Version {
+    /// Returns the part of the version that the invariants compare.
+    pub(super) fn rank(&self) -> (u64, u64) {
+        (self.generation, self.time)
+    }
+}
+
 /// The target of a link, with its version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Versioned {
     pub(super) version: Version,
-    pub(super) url: String,
+    /// The target, or `None` in the *tombstone* of a deleted link. Without it, an older copy would bring the link back.
+    pub(super) url: Option<String>,
 }
 
 impl Versioned {
     /// Describes the value for run reports.
     pub(super) fn describe(&self, source: VersionSource) -> StoredValue {
         let Version { time, writer, .. } = &self.version;
-        let mut value = StoredValue::new(&self.url);
+        let mut value = StoredValue::new(self.url.as_deref().unwrap_or("a deletion"));
         value.version = Some(match source {
             VersionSource::Counter => storage::Version::Counter(*time, Some(writer.clone())),
             VersionSource::CounterOnly => storage::Version::Counter(*time, None),
@@ -91,9 +107,16 @@ impl VersionGenerator {
         self.incarnation > 1
     }
 
-    /// Returns the version for a create. It is lower than that of any update, because the create may have missed the link.
-    pub(super) fn first_version(&self) -> Version {
-        Version { time: FIRST_TIME, ..self.next_version(None) }
+    /// Returns the first version of a generation: that of a create or a delete, which has read `latest_version`. It is lower
+    /// than that of any update in the generation, because another create may have begun the generation already.
+    pub(super) fn first_version(&self, latest_version: Option<&Version>) -> Version {
+        let version = self.next_version(None);
+        match latest_version {
+            None => Version { time: FIRST_TIME, ..version },
+            // An update that reads nothing cannot know the generation, so only the clocks order these writes.
+            Some(_) if self.source == VersionSource::WallClockWithoutRead => version,
+            Some(latest) => Version { generation: latest.generation + 1, time: FIRST_TIME, ..version },
+        }
     }
 
     /// Returns the version for a new write. `latest_version` is the highest version that the writer has read.
@@ -108,12 +131,13 @@ impl VersionGenerator {
                 u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX)
             }
         };
+        let generation = latest_version.map_or(0, |latest_version| latest_version.generation);
         // Deliberate bug in `quorum-tied`.
         if self.source == VersionSource::CounterOnly {
-            return Version { time, writer: "".into(), incarnation: 0, sequence: 0 };
+            return Version { generation, time, writer: "".into(), incarnation: 0, sequence: 0 };
         }
         let sequence = self.next_sequence.fetch_add(1, Ordering::Relaxed);
-        Version { time, writer: self.node_id.clone(), incarnation: self.incarnation, sequence }
+        Version { generation, time, writer: self.node_id.clone(), incarnation: self.incarnation, sequence }
     }
 }
 

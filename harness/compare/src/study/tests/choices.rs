@@ -25,11 +25,13 @@ pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> 
         estimates: BTreeMap::from([((figure.key, None), estimate)]),
         lost_writes: 0,
         lost_claims: 0,
+        seeds: 1,
+        pause_samples: 1,
     }
 }
 
 pub(super) fn seen(causes: &[Cause]) -> Sightings {
-    Sightings { causes: causes.iter().copied().collect(), ..Sightings::default() }
+    Sightings { causes: causes.iter().cloned().collect(), ..Sightings::default() }
 }
 
 /// Returns a linearizable design that has only these figures.
@@ -154,7 +156,8 @@ fn an_example_misses_the_requirements_that_forbid_its_anomaly_in_its_situation()
         let key = figure.key;
         let situations = vec![row(Situation::Partition, &figure, Estimate::exact(0.0))];
         let mut design = Scorecard { situations, ..card("x", &[(figure, 0.0)]) };
-        *(if key == LOST_WRITES.key { &mut design.lost_writes } else { &mut design.stale_reads }) = seen(&[cause]);
+        *(if key == LOST_WRITES.key { &mut design.lost_writes } else { &mut design.stale_reads }) =
+            seen(std::slice::from_ref(&cause));
 
         let results = require(&[design], &format!("{key} = 0\nduring.partition.{key} = 0")).remove(0).results;
         assert_eq!([results[0].status, results[1].status], expected, "{key} by {cause:?}");
@@ -203,7 +206,7 @@ fn a_design_that_loses_races_is_not_preferred_for_keeping_writes_in_a_situation(
     cards[0].lost_writes.causes = [Cause::HostLoss].into();
     assert!(is_first_chosen(&cards));
     for cause in [Cause::Race, Cause::ClockSkew] {
-        cards[0].lost_writes.causes = [cause].into();
+        cards[0].lost_writes.causes = [cause.clone()].into();
         assert!(!is_first_chosen(&cards), "{cause:?}");
     }
 }

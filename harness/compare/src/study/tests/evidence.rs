@@ -31,7 +31,7 @@ fn the_search_refutes_a_false_claim_that_the_measurements_miss() {
     let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
     assert!(is_chosen(&profile));
 
-    experiment.search(&mut profile, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    experiment.search(&mut profile, crate::experiment::Goal::EveryFamily, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
     assert!(!is_chosen(&profile));
 }
 

@@ -26,7 +26,7 @@ use crate::table::figures::{
 use crate::table::scorecard::{Defaults, Guarantee, SHORTENER};
 use crate::table::service::{Partition, Side, Stop, Stopped};
 use crate::table::sightings::Cause;
-use crate::wording::{costs, terms};
+use crate::wording::{anomalies, costs, terms};
 
 const STUDY: &str = "regions = { east = {}, west = {} }
     round_trip.east.west = '20ms'
@@ -85,7 +85,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
     let holds = |name: &str, excluded_faults: &[&str]| Guarantee::Holds {
         name: name.to_owned(),
         excluded_faults: excluded_faults.iter().map(|fault| (*fault).to_owned()).collect(),
-        needs_clocks: lost_writes.has(Cause::ClockSkew),
+        needs_clocks: lost_writes.has(&Cause::ClockSkew),
     };
     let mut guarantees = vec![
         holds("linearizable", &[]),
@@ -162,9 +162,9 @@ fn is_plain_zero(text: &str) -> bool {
 
 fn assert_table_agrees(card: &Scorecard) {
     let has = weaknesses(card);
-    assert_eq!(!is_plain_zero(&terms::lost_writes(card).text), has["loss"], "{card:?}");
-    assert_eq!(!terms::stale_reads(card).text.starts_with("none"), has["staleness"], "{card:?}");
-    assert_eq!(terms::duplicate_aliases(card).text.starts_with("if claims race"), has["duplicates"], "{card:?}");
+    assert_eq!(!is_plain_zero(&anomalies::lost_writes(card).text), has["loss"], "{card:?}");
+    assert_eq!(!anomalies::stale_reads(card).text.starts_with("none"), has["staleness"], "{card:?}");
+    assert_eq!(anomalies::duplicate_aliases(card).text.starts_with("if claims race"), has["duplicates"], "{card:?}");
     assert_eq!(terms::partition(card).text != "all clients", has["partition"], "{card:?}");
     for (cell, figure) in [(terms::host_failure(card), DOWNTIME), (terms::region_failure(card), RTO)] {
         let ms = card.value(&figure).unwrap();
@@ -183,7 +183,7 @@ fn assert_decision_agrees(card: &Scorecard, study: &Study, decision: &Decision) 
             }
             ("stale_reads = 0", _) => {
                 let is_unconditional = is_met && result.evidence == "guaranteed";
-                is_met == has["staleness"] || is_unconditional != (terms::stale_reads(card).text == "none")
+                is_met == has["staleness"] || is_unconditional != (anomalies::stale_reads(card).text == "none")
             }
             ("consistency = linearizable", _) => is_met && (has["staleness"] || card.lost_writes.is_ordinary()),
             ("unique_aliases = true", _) => is_met == (has["duplicates"] || !card.missing_features.is_empty()),

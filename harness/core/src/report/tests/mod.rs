@@ -74,6 +74,7 @@ fn sample_plan() -> Plan {
         recovery_ms: 1000,
         deadline_ms: 1000,
         retries_requests: false,
+        past_traffic: None,
         schedule: Vec::new(),
         scripts: vec![Vec::new(); 2],
         finale: Vec::new(),

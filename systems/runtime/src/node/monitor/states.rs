@@ -185,6 +185,11 @@ impl StateLog {
         StateLog { place, ..self.clone() }
     }
 
+    /// Reports whether a lookup in the node's cache found a fresh entry.
+    pub fn report_cache_lookup(&self, is_hit: bool) {
+        self.monitor.lock_state().annotations.cache_lookups.push((crate::net::message_log::now(), is_hit));
+    }
+
     /// Reports that the node looks up `key` in its own state, if it does so for a client operation.
     pub fn report_read(&self, key: &str) {
         let Some(mut state) = self.monitor.lock_if_recording() else { return };

@@ -10,6 +10,9 @@ use std::sync::Arc;
 use super::{Invariant, InvariantMonitor, Observation};
 use crate::node::lifecycle::Member;
 
+/// Two numbers, of which the first takes precedence.
+type Version = (u64, u64);
+
 /// The succession of each node, for each kind of item.
 #[derive(Debug, Default)]
 pub(super) struct Successions(BTreeMap<(Arc<str>, &'static str), Succession>);
@@ -17,7 +20,7 @@ pub(super) struct Successions(BTreeMap<(Arc<str>, &'static str), Succession>);
 #[derive(Debug, Default)]
 struct Succession {
     /// The highest version of each item for which a quorum has counted the node.
-    counted: BTreeMap<String, (u64, Observation)>,
+    counted: BTreeMap<String, (Version, Observation)>,
     last_refill: Option<Refill>,
 }
 
@@ -25,19 +28,19 @@ struct Succession {
 #[derive(Debug)]
 struct Refill {
     disk: u64,
-    versions: BTreeMap<String, u64>,
+    versions: BTreeMap<String, Version>,
     observation: Observation,
 }
 
 impl Refill {
-    fn lacks(&self, key: &str, version: u64) -> bool {
+    fn lacks(&self, key: &str, version: Version) -> bool {
         self.versions.get(key).is_none_or(|own| *own < version)
     }
 }
 
 impl InvariantMonitor {
     /// Records that a write has completed, and that its quorum includes `member`.
-    pub fn record_counted(&self, member: &Member, kind: &'static str, key: &str, version: u64) {
+    pub fn record_counted(&self, member: &Member, kind: &'static str, key: &str, version: Version) {
         let mut state = self.lock_state();
         let succession = state.successions.0.entry((member.name.clone(), kind)).or_default();
         let count = Observation::new(&member.name, 0);
@@ -55,7 +58,7 @@ impl InvariantMonitor {
     }
 
     /// Checks the `versions` of the items with which the new disk `member` starts to serve.
-    pub fn check_refilled(&self, member: &Member, kind: &'static str, versions: BTreeMap<String, u64>) {
+    pub fn check_refilled(&self, member: &Member, kind: &'static str, versions: BTreeMap<String, Version>) {
         let mut state = self.lock_state();
         let succession = state.successions.0.entry((member.name.clone(), kind)).or_default();
         let observation = Observation::new(&member.name, 0);
@@ -86,10 +89,10 @@ mod tests {
             [(0, 2, true, false), (0, 1, true, true), (0, 2, false, false), (0, 1, false, true), (1, 1, false, false)]
         {
             let monitor = InvariantMonitor::default();
-            let count = || monitor.record_counted(&disk(counted_disk), "link", "a", 2);
+            let count = || monitor.record_counted(&disk(counted_disk), "link", "a", (0, 2));
 
             is_counted_first.then(count);
-            monitor.check_refilled(&disk(1), "link", [("a".to_owned(), refilled_version)].into());
+            monitor.check_refilled(&disk(1), "link", [("a".to_owned(), (0, refilled_version))].into());
             (!is_counted_first).then(count);
 
             assert_eq!(monitor.violations().len(), usize::from(is_violated), "{counted_disk} {refilled_version}");

@@ -1,0 +1,112 @@
+//! Tests that each cell names the fault behind it, and says how many runs it rests on.
+
+use super::{oracle, parse_table, screen_of};
+use crate::program::{netsplit, run_expecting_exit, run_to_completion};
+
+#[test]
+fn a_write_that_only_a_cache_has_missed_is_stale_and_not_lost() {
+    let screen = screen_of("redis-cache:ttl=24h --nodes 3 --nemeses none --seeds 0..1");
+    let cell = |label: &str| &screen.iter().find(|((_, own), _)| own == label).unwrap().1[..];
+
+    assert!(
+        cell("Lost writes").starts_with("none") && cell("Lost writes").ends_with("unless Redis is lost"),
+        "{screen:?}"
+    );
+    assert!(cell("Stale reads").contains("up to the TTL of 1day if one host fails"), "{screen:?}");
+    assert!(cell("Takedown delay").ends_with("unbounded in a partition"), "{screen:?}");
+}
+
+#[test]
+fn a_schedule_gets_five_seeds_and_an_interval() {
+    let dir = tempfile::tempdir().unwrap();
+    let schedule = "[[fault]]\nat = '2s'\nfor = '6s'\nslow = 'leader'\ndelay = { constant = 200 }";
+    std::fs::write(dir.path().join("slow.toml"), schedule).unwrap();
+    std::fs::write(dir.path().join("study.toml"), "systems = ['raft']\nsituations = ['slow.toml']\nnemeses = ['none']")
+        .unwrap();
+    let output =
+        run_expecting_exit(0, netsplit().args(["compare", "--study", "study.toml", "--out", "."]).current_dir(&dir));
+
+    let cell = &parse_table(&output.stdout)[&("raft".into(), "slow.toml".into())];
+    assert!(cell.contains("served (mean of 5 seeds)") && cell.contains("pause, worst of 5"), "{cell}");
+    let metrics = oracle::read_rows(&dir.path().join("metrics.csv"));
+    for figure in ["reads_served", "writes_served", "downtime"] {
+        let row = metrics.iter().find(|row| row["metric"] == format!("during.slow.toml.{figure}")).unwrap();
+        assert_ne!(row["low"], row["high"], "{figure}");
+    }
+}
+
+#[test]
+fn a_run_calls_a_failover_a_pause_but_not_the_wait_at_one_slow_node() {
+    let pause_of = |arguments: &[&str]| {
+        let dir = tempfile::tempdir().unwrap();
+        let output =
+            run_expecting_exit(0, netsplit().arg("run").args(arguments).args(["--duration", "10s"]).current_dir(&dir));
+        output
+            .stdout
+            .lines()
+            .find_map(|line| Some(line.trim().strip_prefix("Longest pause")?.trim().to_owned()))
+            .unwrap()
+    };
+
+    let slow_node = "slow=n1,delay={constant=600},at=4s,for=5s";
+    assert_eq!(pause_of(&["crdt", "--nodes", "3", "--workload", "retarget", "--fault", slow_node]), "none");
+    for length in ["1s", "5s"] {
+        let pause =
+            pause_of(&["raft", "--workload", "retarget", "--fault", &format!("crash=leader,at=5s,for={length}")]);
+        assert!(pause.starts_with("0.") && *pause >= *"0.30 s", "{length}: {pause}");
+    }
+}
+
+#[test]
+fn a_quorum_loses_writes_in_a_power_loss_unless_it_syncs_each() {
+    for (fsync, exit_code) in [("always", 0), ("everysec", 1), ("periodic", 1)] {
+        let dir = tempfile::tempdir().unwrap();
+        let mut command = netsplit();
+        command.args([
+            "run",
+            &format!("quorum:fsync={fsync}"),
+            "--fault",
+            "power-loss=['n1','n2','n3'],at=2500ms,for=500ms",
+        ]);
+        command.args("--nodes 3 --workload set --model durable --duration 4s --rate 30 --no-shrink".split(' '));
+        let output = run_to_completion(command.current_dir(&dir));
+        assert_eq!(output.code, exit_code, "{fsync}: {}", output.combined_output());
+    }
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn a_guarantee_is_untested_after_a_fault_from_which_the_service_never_recovers() {
+    const SERVER: &str = "
+import http.server, os
+restarted = os.path.exists('started')
+os.fsync(os.open('started', os.O_CREAT | os.O_WRONLY))
+os.fsync(os.open('.', os.O_RDONLY))
+links = []
+class Handler(http.server.BaseHTTPRequestHandler):
+    def reply(self, status, body='', location='/'):
+        self.send_response(503 if restarted else status)
+        self.send_header('Location', location)
+        self.send_header('Content-Length', len(body))
+        self.end_headers()
+        self.wfile.write(body.encode())
+    def do_GET(self):
+        code = self.path[1:]
+        self.reply(302, '', links[int(code)]) if code.isdigit() and int(code) < len(links) else self.reply(404)
+    def do_POST(self):
+        links.append(self.rfile.read(int(self.headers['Content-Length'])).decode())
+        self.reply(201, str(len(links) - 1))
+http.server.HTTPServer(('', 8000), Handler).serve_forever()";
+    const CONFIG: &str =
+        "name = 'mine'\nnodes = 1\ncommand = 'python3 {here}/server.py'\nport = 8000\nrate = 5\n[links]
+        create = { post = '/', body = '{url}', capture = { code = '{value}' } }\nresolve = { get = '/{code}' }";
+
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("server.py"), SERVER).unwrap();
+    std::fs::write(dir.path().join("netsplit.toml"), CONFIG).unwrap();
+    let arguments = "compare ./netsplit.toml --nemeses none --duration 3s".split(' ');
+    let screen = parse_table(&run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout);
+    for label in ["Guarantee", "Lost writes", "Stale reads"] {
+        assert!(screen[&("mine".into(), label.into())].ends_with(", untested after crash or power loss"), "{screen:?}");
+    }
+}
