@@ -9,7 +9,6 @@ use netsplit_checker::data::is_acknowledged;
 use netsplit_nemesis::Step;
 
 use crate::judge::Results;
-use crate::pipeline::Trial;
 use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -78,7 +77,7 @@ pub struct Request<'h> {
 
 /// Returns the longest pause of a run, from its first fault to the end of its last, for clients that avoid a node while it
 /// is down.
-pub fn of_run(Trial { case, recording, results, .. }: &Trial, operations: &[Operation<'_>]) -> Duration {
+pub fn of_run(case: &Case, recording: &Recording, results: &Results, operations: &[Operation<'_>]) -> Duration {
     let Some(period) = period_of_faults(results) else { return Duration::ZERO };
     let outages = Outages::new(case, recording, Duration::ZERO);
     let mut requests = requests(recording, operations);

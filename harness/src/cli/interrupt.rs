@@ -96,7 +96,12 @@ fn on_sigterm(_act: impl Fn() + Send + 'static) -> io::Result<()> {
 
 /// Returns `true` if Ctrl-C or SIGTERM has been received, or if the output has no reader.
 pub(super) fn stop_requested() -> bool {
-    STOP_REQUESTED.load(Ordering::SeqCst) || is_pipe_closed()
+    has_received_signal() || is_pipe_closed()
+}
+
+/// Returns `true` if Ctrl-C or SIGTERM has been received.
+pub(super) fn has_received_signal() -> bool {
+    STOP_REQUESTED.load(Ordering::SeqCst)
 }
 
 /// Returns a pool of `parallelism` jobs that an interrupt stops, and that reports no progress.

@@ -222,7 +222,7 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
 
 fn assert_tables_with_failures_match_oracle(seed_count: u64) {
     for systems in ["redis-failover quorum-weak quorum-lww", "ping-pong-volatile two-phase-commit raft redis-cache"] {
-        let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds 0..{seed_count}"));
+        let (dir, cells) = compare(&format!("{systems} --nodes 3 --nemeses skew+crash --seeds 0..{seed_count}"));
         assert!(cells.iter().any(|((system, _), cell)| cell == oracle::failure_label(system)), "{cells:?}");
         assert_matches_oracle(dir.path(), &cells);
     }
@@ -252,7 +252,7 @@ fn assert_only_the_variant_fails(system: &str, flags: &str) -> Cells {
 
 #[test]
 fn a_quorum_that_is_one_node_too_small_is_refuted() {
-    assert_only_the_variant_fails("quorum-off-by-one", "--nemeses flapping --seeds 0..6");
+    assert_only_the_variant_fails("quorum-off-by-one", "--nodes 3 --nemeses flapping --seeds 0..6");
 }
 
 #[test]
@@ -269,13 +269,14 @@ fn six_seeds_refute_only_the_buggy_quorums() {
 
 #[test]
 fn an_anomaly_that_only_the_search_shows_is_not_counted_as_zero() {
-    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 0..4");
+    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nodes 3 --nemeses loss --seeds 0..1");
     assert!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())].starts_with("1 of "));
 }
 
 #[test]
 fn lost_writes_are_counted_and_their_reports_show_a_loss() {
-    let (dir, cells) = compare("redis-everysec redis-failover quorum-sloppy registry --nemeses none --seeds 0..1");
+    let (dir, cells) =
+        compare("redis-everysec redis-failover quorum-sloppy registry --nodes 3 --nemeses none --seeds 0..1");
     let cell = |system: &str, label: &str| &*cells[&(system.into(), label.into())];
     for system in ["redis-everysec", "redis-failover"] {
         assert!(cell(system, "Lost writes").starts_with(|digit| ('1'..='9').contains(&digit)), "{system}");

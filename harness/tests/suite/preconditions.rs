@@ -1,5 +1,6 @@
 //! Tests the conditional requests of every link shortener against section 13 of RFC 9110.
 
+use netsplit_runtime::clients::shortener::OVERLAPPING_DELETES;
 use netsplit_systems::system::Offer::{self, CompareAndSet, Count, Delete, Links, Locks, Retarget, Transactions};
 
 use super::cluster::{TestCluster, run_scenario};
@@ -115,7 +116,10 @@ fn every_variant_evaluates_preconditions() {
             let mut mismatches = Vec::new();
             for (index, row) in ROWS.iter().enumerate().filter(|(_, row)| system.offers.contains(&row.0)) {
                 let observed = observe(cluster, row, &format!("https://example.com/?a,{index}")).await;
-                if observed != (row.3, row.4) {
+                // A design without consensus must refuse a condition that it cannot enforce.
+                let is_conditional_delete = row.0 == Delete && row.2 != ["If-Match: *"];
+                let is_refused = is_conditional_delete && system.offers.contains(&OVERLAPPING_DELETES);
+                if observed != if is_refused { (501, Kept) } else { (row.3, row.4) } {
                     mismatches.push(format!("{}: {row:?} gave {observed:?}", system.name));
                 }
             }

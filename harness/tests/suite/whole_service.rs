@@ -21,8 +21,8 @@ fn the_second_seed_checks_a_response_to_every_request() {
     for (system, requests) in [
         ("redis", "cas claim clicks create delete delete-if fenced-cas head read txn-write write write-unless"),
         ("crdt", "claim clicks create delete delete-if head read write"),
-        ("quorum", "create head read write"),
-        ("quorum:versions=timestamp", "create head put read"),
+        ("quorum", "create delete head read write"),
+        ("quorum:versions=timestamp", "create delete head put read"),
         ("ping-pong", "count counts ping total"),
     ] {
         let run = run_in(dir.path(), &format!("run {system} --seed 1 {SMALL}"));

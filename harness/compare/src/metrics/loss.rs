@@ -6,6 +6,7 @@ use netsplit_checker::facts::{Facts, Schema};
 use netsplit_checker::{Operation, Value};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_workloads::Op;
+use netsplit_workloads::retarget::WITHOUT_CACHE;
 
 use super::freshness::Freshness;
 use super::{CompletedRun, group_by_key, served_at};
@@ -38,7 +39,7 @@ pub(super) fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> boo
 
 impl CompletedRun<'_> {
     /// Finds the stale reads and the lost writes. After the loss of hosts, the probes at the end of the fault take the place
-    /// of the final reads, and only the writes from before the fault are at risk.
+    /// of the final reads, unless they go through a cache. Only the writes from before the fault are at risk.
     pub(super) fn freshness(&self, facts: &Facts<'_>) -> Freshness {
         if !self.run.scenario.is_loss() {
             return Freshness::of_run(facts, &self.trial.results);
@@ -50,7 +51,11 @@ impl CompletedRun<'_> {
         operations
             .retain(|request| !is_late(request) || self.is_probe(request) && self.is_served_during_fault(request));
 
-        let final_from = operations.iter().find(|request| is_late(request)).map(Operation::index);
+        let has_cache = !self.trial.case.variant().cache_lifetime.is_zero();
+        let is_final = |read: &&Operation<'_>| {
+            if has_cache { read.argument().as_text() == Some(WITHOUT_CACHE) } else { is_late(read) }
+        };
+        let final_from = operations.iter().find(is_final).map(Operation::index);
         let facts = Facts::new(facts.history, operations, Schema::new(facts.schema.data_type, final_from));
         let at_risk = |write: &Operation<'_>| (self.main_phase().start..load.start).contains(&write.invocation().time);
         Freshness::from_facts(&facts, at_risk)

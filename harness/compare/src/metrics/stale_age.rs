@@ -15,11 +15,6 @@ pub(super) fn measure(
     freshness: &Freshness,
 ) -> Estimate {
     let CompletedRun { run, trial, settings, .. } = *completed_run;
-    // Some node still misses a write from before the loss of hosts.
-    if run.scenario.is_loss() && freshness.unreplicated_writes.hits > 0 {
-        return Estimate::more_than(to_ms(run.fault_length(settings)));
-    }
-
     let age = oldest_stale_read(operations, freshness);
 
     let observable_age = if run.scenario.has_long_fault() {

@@ -177,13 +177,17 @@ fn read_at_survivors(
     let is_intact = |region: usize| lost.iter().all(|host| planner.placement.region_of(host) != Some(region));
     survivors.dedup_by(|(_, a), (_, b)| a == b && is_intact(*a));
 
-    let mut reads: Vec<Op> = keys.iter().map(|key| planner.lookup_by_name(key)).collect();
-    // A write that only the caches have missed is not lost.
-    reads.extend(keys.iter().filter(|_| planner.has_cache).map(|key| Op::on(key, "read", &[WITHOUT_CACHE])));
+    // A write that only the caches have missed is stale, and not lost. A second read tells the two apart.
+    let reads_of = |key: &String| {
+        let uncached_read = planner.has_cache.then(|| Op::on(key, "read", &[WITHOUT_CACHE]));
+        [planner.lookup_by_name(key)].into_iter().chain(uncached_read).collect()
+    };
+    let reads: Vec<Vec<Op>> = keys.iter().map(reads_of).collect();
 
     for (node, region) in survivors {
         for reads in reads.chunks(per_client) {
-            let script = reads.iter().map(|op| PlannedOp { at_ms, node: node.clone(), op: op.clone() }).collect();
+            let script =
+                reads.iter().flatten().map(|op| PlannedOp { at_ms, node: node.clone(), op: op.clone() }).collect();
             planner.add_session(region, script);
         }
     }

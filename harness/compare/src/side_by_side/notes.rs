@@ -21,7 +21,8 @@ use crate::wording::description::{LIMITS, describe_conditions};
 
 /// Says what is compared, and under which faults.
 pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &ComparisonSettings) -> String {
-    let columns = profiles.iter().zip(cards).filter(|(_, card)| !overview::is_aside(card, cards));
+    let columns =
+        profiles.iter().zip(cards).filter(|(_, card)| !overview::is_aside(card, cards) && !card.has_skipped_faults);
     let columns: Vec<&Profile> = columns.map(|(profile, _)| profile).collect();
 
     let mut faults: Vec<String> = Vec::new();

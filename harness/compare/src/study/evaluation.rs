@@ -40,7 +40,8 @@ impl RequirementResult {
             return self;
         }
 
-        let evidence = anomalies::absence(card, property, situation, "guaranteed");
+        let mut evidence = anomalies::absence(card, property, situation, "guaranteed");
+        evidence.extend(anomalies::condition_of_absence(card).filter(|_| situation.is_none()));
         if !card.guarantees(property) {
             return RequirementResult::only_observed(&evidence, source);
         }
@@ -257,10 +258,9 @@ fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<RequirementRes
         return Some(compare_with_limit(&LOST_WRITES, estimate, limit.value));
     }
     let finding = RequirementResult::new(Status::Met, "").with_grounds(card, limit, None, Source::Faults);
-    Some(match anomalies::describe_lasting_loss(card) {
-        Some(failure) => finding.with_condition(&format!("unless {failure}")),
-        None => finding,
-    })
+    let assumption =
+        anomalies::describe_lasting_loss(card).map(|failure| Assumption::Condition(format!("unless {failure}")));
+    Some(RequirementResult { assumption, ..finding })
 }
 
 pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<RequirementResult> {

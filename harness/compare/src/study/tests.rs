@@ -123,7 +123,7 @@ fn a_limit_inside_the_interval_is_too_close_to_call() {
 #[test]
 fn a_baseline_reports_only_what_differs_beyond_the_noise() {
     let table = |rows: &str| {
-        let rows: String = rows.lines().map(|row| row.to_owned() + ",3\n").collect();
+        let rows: String = rows.lines().map(|row| row.to_owned() + ",4\n").collect();
         Table::from_csv(&format!("system,region,metric,value,low,high,conditions,method\n{rows}")).unwrap()
     };
     let before = "a,,read_p50,10,9,11,\na,,write_p50,10,9,11,\na,x,rto,900,0,inf,\na,,lost_writes,0,0,0.01,\n\

@@ -161,19 +161,24 @@ pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
     }
 }
 
-/// Returns the cell of an anomaly that no run showed. Every such cell has the same condition, because a design that can lose its
-/// data can also return an old value or give an alias again.
-fn unless_data_is_lost(card: &Scorecard, absence: &str) -> TableCell {
-    let condition = match (describe_lasting_loss(card), &card.guarantee) {
+/// Returns the words that limit the absence of an anomaly, as in ` unless Redis is lost`. They are the same for every anomaly,
+/// because a design that loses its data can also return an old value or give an alias again.
+pub(crate) fn condition_of_absence(card: &Scorecard) -> Option<String> {
+    Some(match (describe_lasting_loss(card), &card.guarantee) {
         (_, Guarantee::Untested { faults, .. }) => format!(", {}", describe_untested(faults)),
         (Some(failure), _) => format!(" unless {failure}"),
         _ if has_single_copy(card) => format!(" unless {} is lost", card.host_stop.places.join(" or ")),
         _ if card.during(&Situation::REPLACEMENT).is_some_and(|row| row.lost_writes > 0) => {
             " unless hosts are replaced".to_owned()
         }
-        _ => return TableCell::plain(absence),
-    };
-    weakness(format!("{absence}{condition}"))
+        _ => return None,
+    })
+}
+
+/// Returns the cell of an anomaly that no run showed.
+fn unless_data_is_lost(card: &Scorecard, absence: &str) -> TableCell {
+    condition_of_absence(card)
+        .map_or_else(|| TableCell::plain(absence), |condition| weakness(format!("{absence}{condition}")))
 }
 
 /// Returns the cell of a kind of stale read that no run showed.

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use netsplit_campaign::jobs::Jobs;
 use netsplit_compare::experiment::example::{Example, dir_name};
 use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
@@ -36,11 +37,13 @@ pub(super) fn shrink_all<'a>(
         return Ok(Vec::new());
     }
     let result = with_progress_bar("Shrinking one example of each anomaly", jobs, |jobs| {
+        // A reader such as `head` can have left with the answer, and the files must still be written.
+        let jobs = Jobs { stop: &interrupt::has_received_signal, ..*jobs };
         jobs.try_map(&anomalies, |&(profile, occurrence)| {
             Ok(ShrunkAnomaly {
                 profile,
                 occurrence,
-                example: Example::new(profile, occurrence, &interrupt::stop_requested)?,
+                example: Example::new(profile, occurrence, &interrupt::has_received_signal)?,
             })
         })
     });

@@ -78,7 +78,7 @@ impl Batch<'_> {
         let operations = trial.recording.history.operations().unwrap_or_default();
         let main_phase = MainPhase::new(&trial.case, &operations);
         let success_percent = main_phase.success_percent();
-        let longest_pause = pause::of_run(&trial, &main_phase.operations);
+        let longest_pause = pause::of_run(&trial.case, &trial.recording, &trial.results, &main_phase.operations);
 
         let name_anomaly = || optional_step::attempt("naming the anomaly", || Report::new(&trial).anomaly_name())?;
         Ok(FinishedRun {

@@ -1,8 +1,11 @@
 //! Compares every number on the page, in the plots, in the Markdown table and in the CSV files with the screen.
 
+use std::io::Read;
 use std::path::Path;
+use std::process::Stdio;
 
 use super::{Cells, oracle, read_first_table};
+use crate::program::netsplit;
 
 /// The rows that show a figure of `metrics.csv`, and any column of `compare.csv` with the same figure.
 const FIGURES: [(&str, &str, Option<&str>); 8] = [
@@ -85,4 +88,15 @@ fn first_number(cell: &str) -> Option<(f64, &str)> {
         Some(percent) => Some((percent.parse().ok()?, "%")),
         None => Some((pair[0].parse().ok()?, pair[1])),
     })
+}
+
+#[test]
+fn a_reader_that_leaves_with_the_answer_loses_no_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut command = netsplit();
+    command.args("compare ping-pong --nodes 3 --nemeses none --out .".split(' ')).current_dir(&dir);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    child.stdout.take().unwrap().read_exact(&mut [0]).unwrap();
+    child.wait().unwrap();
+    assert!(dir.path().join("compare.html").is_file() && dir.path().join("ping-pong-stale-read/report.html").is_file());
 }

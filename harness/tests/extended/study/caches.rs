@@ -13,7 +13,7 @@ const DEPLOYMENT: &str = "
 
 #[test]
 fn the_hit_rate_and_the_tail_of_the_redirects_follow_from_the_ttl() {
-    let systems = [("redis-cache:ttl=10s", 1.0), ("redis-cache:ttl=60s", 6.0), ("redis-cache:ttl=24h", 8640.0)];
+    let systems = [("redis-cache:ttl=10s", 1.0), ("redis-cache:ttl=60s", 6.0), ("redis-cache:ttl=86400s", 8640.0)];
     let study = format!("systems = {:?}{DEPLOYMENT}", systems.map(|(system, _)| system));
     let results = Results::of_study(&study, 0);
 
@@ -24,4 +24,8 @@ fn the_hit_rate_and_the_tail_of_the_redirects_follow_from_the_ttl() {
         assert!((hit_rate - expected).abs() < 0.03, "{system}: {hit_rate}, not {expected}");
         assert_eq!(results.figure(system, "", "redirect_p99") > 70.0, expected < 0.98, "{system}");
     }
+
+    // The loss of `far` leaves the cache in `near` without some updates, which Redis has.
+    let figure = |region, metric| results.figure("redis-cache:ttl=86400s", region, metric);
+    assert!(figure("far", "rpo") <= 0.0 && figure("", "during.region-loss.stale_age").is_infinite());
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Results;
 
 const STUDY: &str = "
-    systems = ['redis', 'crdt', 'raft', { name = 'quorum', r = [1, 2], w = [1, 2] }]
+    systems = ['redis', 'crdt', 'raft', 'quorum', 'quorum:r=1:w=1']
     nodes = 3
     seeds = 1
     require = { write_p50 = '100ms', lost_writes = 0, downtime = '5s' }";
@@ -29,13 +29,13 @@ fn a_study_decides_as_one_with_every_run_does_and_omits_what_it_has_not_measured
 
     let [brief_runs, detailed_runs] =
         [&brief, &detailed].map(|results| fs::read_dir(results.dir.path().join("out/compare-runs")).unwrap().count());
-    assert!(3 * brief_runs < 2 * detailed_runs, "{brief_runs} of {detailed_runs} runs");
+    assert!(4 * brief_runs < 3 * detailed_runs, "{brief_runs} of {detailed_runs} runs");
 
     let has_figure = |system: &str, metric: &str| {
         brief.of_kind("metric").any(|row| row["system"] == system && row["metric"] == metric)
     };
     for metric in ["convergence", "majority_availability", "lost_writes"] {
-        assert!(has_figure("quorum:r=2:w=2", metric) && !has_figure("crdt", metric), "{metric}");
+        assert!(has_figure("quorum", metric) && !has_figure("crdt", metric), "{metric}");
     }
     assert!(fs::read_to_string(brief.dir.path().join("out/compare.html")).unwrap().contains("– (not needed)"));
 }
