@@ -194,7 +194,7 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8> 
     let profiles = comparison.measure(&mut progress, staging_dir.path())?;
     let decisions = comparison.decide(&profiles, &mut progress)?;
     drop(progress);
-    terminal::print_answer(&profiles, &comparison.settings, &decisions, arguments.detailed);
+    terminal::print_result(&profiles, &comparison.settings, &decisions, arguments.detailed);
 
     let shrunk_anomalies = examples::shrink_all(&profiles, &comparison.study.requirements, jobs)?;
     save_runs(&profiles, staging_dir.path(), out_dir)?;
@@ -355,7 +355,7 @@ impl<'a> Comparison<'a> {
         TABLE_FILES.iter().zip(&contents).try_for_each(|(name, text)| write_file(&out_dir.join(name), text))
     }
 
-    /// Prints the outcome as JSON, or the text that follows the answer, depending on the output mode.
+    /// Prints the outcome as JSON, or the text that follows the result, depending on the output mode.
     fn print(&self, outcome: &Outcome) {
         emit_json_rows("compare", &outcome.results_table);
         if self.settings.is_detailed {

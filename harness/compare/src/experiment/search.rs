@@ -29,7 +29,7 @@ const MAX_BATCH: usize = 8;
 /// The same, if one example can end the search.
 const MAX_BATCH_FOR_EXAMPLE: usize = 2;
 
-/// What a search looks for.
+/// The goal of a search.
 #[derive(Clone, Copy)]
 pub(crate) enum Goal<'a> {
     /// An example of each anomaly under each fault family. The families advance together.

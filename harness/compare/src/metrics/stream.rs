@@ -147,7 +147,7 @@ fn downtime(attempts: &[Attempt], window: &Window) -> Option<Downtime> {
 }
 
 fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
-    // The steady requests never wait for each other, so those to one node cannot keep the others from being sent.
+    // The steady requests never wait for each other, so those to one node cannot delay those to another node.
     let to_request = |&Attempt { sent_at, served_at, .. }| pause::Request { sent_at, served_at, chosen_node: None };
     let requests: Vec<_> = attempts.iter().map(to_request).collect();
     pause::measure(&requests, &window.period, &window.measured(), window.interval)

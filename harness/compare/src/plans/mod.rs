@@ -13,7 +13,7 @@
 //! | `load` | Sends the workload and the steady probes. |
 //! | `situations` | Places the faults of each situation. |
 //! | `operations` | Plans the replacements, deploys, resizes and restores. |
-//! | `probes`, `link_probes` | Plan the runs that measure what the workload cannot show. |
+//! | `probes`, `link_probes` | Plan the runs that each measure one figure. |
 
 mod conditions;
 mod link_probes;

@@ -5,7 +5,7 @@
 //! | `entry` | Reads typed values, and locates mistakes. |
 //! | `systems`, `deployment`, `situations`, `requirement` | Read the tables of the file. |
 //! | `finding`, `evaluation`, `failures`, `decision` | Evaluate each requirement, also under each failure, and decide about each design. |
-//! | `needs`, `evidence` | Say which runs a requirement depends on, and make those runs. |
+//! | `needs`, `evidence` | List the runs that a requirement depends on, and execute them. |
 //! | `repair` | Looks for a parameter that repairs a miss. |
 //! | `ranking`, `recommendation` | Choose a design, and explain the choice. |
 //! | `baseline` | Stores the figures, and finds those that have changed since an earlier comparison. |

@@ -1,4 +1,4 @@
-//! Says which runs a requirement depends on, so that a study can skip the others.
+//! Lists the runs that a requirement depends on, so that a study can skip the remaining runs.
 
 use super::decision::Decision;
 use super::finding::Status;
@@ -74,7 +74,7 @@ impl Requirement {
         }
 
         match figure.source {
-            // The result for a plain read says whether a click exceeds the limit.
+            // The result for a plain read includes a click that exceeds the limit.
             _ if [READ_P50, READ_P99].contains(figure) => *scenario == Scenario::Probe(Probe::Redirects),
             Source::Redirects => *scenario == Scenario::Probe(Probe::Redirects),
             Source::Convergence => matches!(scenario, Scenario::Probe(Probe::Convergence { .. })),

@@ -113,7 +113,6 @@ pub struct Scorecard {
     pub(crate) defaults: Defaults,
     /// The most that rounding to whole milliseconds has added to a latency.
     pub(crate) rounding_ms: f64,
-    pub(crate) has_redis: bool,
     /// How long a node serves a link from its cache. It is zero if the nodes have no cache.
     pub(crate) cache_lifetime: Duration,
     /// Whether a study has skipped runs that its decision did not need.
@@ -181,7 +180,6 @@ impl Scorecard {
             region_stop: stop(Situation::RegionLoss, &region_name),
             pair_stop: stop(Situation::TwoNodeLoss, &|run| format!("the pair {}", run.run.scenario.hosts().join("+"))),
             rounding_ms: profile.rounding_ms(),
-            has_redis: compared_system.system.redis.is_some(),
             cache_lifetime: compared_system.variant().map_or_default(|variant| variant.cache_lifetime),
             has_skipped_runs: profile.has_skipped_runs(),
             has_skipped_faults: profile.has_skipped_search

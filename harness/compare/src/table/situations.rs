@@ -255,7 +255,7 @@ impl<'a> Runs<'a> {
         }
     }
 
-    /// Estimates the highest figure of any run, which is known to reach what that run showed.
+    /// Estimates the highest figure of any run, which is known to reach the value of that run.
     fn highest(&self, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
         let highest = self.iter().filter_map(of_run).reduce(Estimate::max)?;
         Some(Estimate { at_least: highest.value, ..highest })
@@ -299,7 +299,7 @@ impl<'a> Runs<'a> {
         let worst_runs: Vec<_> = seeds.filter_map(|runs| runs.into_iter().min_by(|a, b| a.0.total_cmp(&b.0))).collect();
         let mean = round_share(Estimate::mean(worst_runs.iter().map(|(share, _)| *share))?.value);
 
-        // If the same clients always get all of their requests served, and the others none, chance has no part.
+        // If each group of clients always has either all or none of its requests served, chance has no part.
         let is_selected = |id: &StreamId| kinds(id.kind) && is_in(id, region);
         let is_all_or_nothing = |(share, run): &(f64, &Observation)| {
             let mut streams = run.figures.streams.iter().filter(|(id, _)| is_selected(id));

@@ -230,7 +230,7 @@ fn format_time(time: Estimate) -> String {
     }
 }
 
-/// Says how long a cache serves a link whose update it has missed, if a lost host made it miss one.
+/// Describes how long a cache serves a link whose update it has missed, if a lost host made it miss one.
 fn describe_missed_invalidation(card: &Scorecard) -> Option<String> {
     let is_stale =
         |row: &&SituationRow| row.situation.is_loss_of_hosts() && row.value(&STALE_AGE).is_some_and(f64::is_infinite);

@@ -1,13 +1,14 @@
 //! Says which deployment a design models, in the words of its operators.
 
 use netsplit_core::settings::Setting;
+use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::parameters::Value;
 
 use super::cell::TableCell;
 use crate::table::Scorecard;
 
 pub(crate) fn describe(card: &Scorecard) -> TableCell {
-    let phrases: Vec<String> = card.settings.iter().filter_map(|setting| describe_setting(card, setting)).collect();
+    let phrases: Vec<String> = card.settings.iter().filter_map(describe_setting).collect();
     match &phrases[..] {
         _ if card.is_real => TableCell::plain("the real program"),
         [] => TableCell::not_measured(),
@@ -16,10 +17,10 @@ pub(crate) fn describe(card: &Scorecard) -> TableCell {
 }
 
 /// Returns `None` for a default that decides no trade-off.
-fn describe_setting(card: &Scorecard, &Setting { parameter, value, is_given, .. }: &Setting) -> Option<String> {
+fn describe_setting(&Setting { parameter, value, is_given, .. }: &Setting) -> Option<String> {
     let name = parameter.name;
     Some(match (name, value) {
-        ("fsync", _) if card.has_redis => format!("appendfsync {value}"),
+        ("fsync", _) if parameter.about == AppendFsync::PARAMETER.about => format!("appendfsync {value}"),
         ("ttl", _) => format!("cache TTL {value}"),
         ("r" | "w", _) => format!("{}={value}", name.to_uppercase()),
         ("versions", Value::Word("counter")) => "logical time".to_owned(),

@@ -37,7 +37,7 @@ pub(super) fn shrink_all<'a>(
         return Ok(Vec::new());
     }
     let result = with_progress_bar("Shrinking one example of each anomaly", jobs, |jobs| {
-        // A reader such as `head` can have left with the answer, and the files must still be written.
+        // A reader such as `head` can have left with the result, and the files must still be written.
         let jobs = Jobs { stop: &interrupt::has_received_signal, ..*jobs };
         jobs.try_map(&anomalies, |&(profile, occurrence)| {
             Ok(ShrunkAnomaly {

@@ -1,4 +1,4 @@
-//! Prints the results of a comparison. The answer fits on one screen, and comes before any details.
+//! Prints the results of a comparison. The result fits on one screen, and comes before any details.
 
 use netsplit_compare::inputs::ComparisonSettings;
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly, Summary, describe_change};
@@ -14,7 +14,7 @@ use crate::cli::{print_important, print_info, wrap};
 const COLUMNS: usize = 80;
 
 /// Prints the decision of a study, or else the table. Neither needs the examples, which take time to shrink.
-pub(super) fn print_answer(
+pub(super) fn print_result(
     profiles: &[Profile],
     settings: &ComparisonSettings,
     decisions: &[Decision],
@@ -38,7 +38,7 @@ pub(super) fn print_answer(
     }
 }
 
-/// Prints what follows the answer.
+/// Prints the explanations, the changes and the details, which follow the result.
 pub(super) fn print_rest(
     profiles: &[Profile],
     settings: &ComparisonSettings,

@@ -1,4 +1,4 @@
-//! Tests that each cell names the fault behind it, and says how many runs it rests on.
+//! Tests that each cell names the fault behind it, and the number of runs that it rests on.
 
 use super::{oracle, parse_table, screen_of};
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};

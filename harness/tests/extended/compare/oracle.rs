@@ -154,6 +154,18 @@ impl Run {
         Run { workload_keys: self.positions.keys().cloned().collect(), is_example: true, ..self.clone() }
     }
 
+    /// Returns a run in which a host stays down, with the reads at its end as the final reads of the earlier writes.
+    fn as_loss(&self) -> Run {
+        let mut run = self.clone();
+        run.row.insert("final_reads_ms".into(), self.row["measured_until_ms"].clone());
+        for write in
+            run.requests.iter_mut().filter(|write| write.f != "read" && write.sent >= self.time("fault_start_ms"))
+        {
+            "info".clone_into(&mut write.outcome);
+        }
+        run
+    }
+
     /// Returns the run as the users saw it, for figures that look at no key.
     fn with_merged_attempts(&self) -> Run {
         Run { requests: merge_attempts(self.requests.clone()), positions: BTreeMap::new(), ..self.clone() }
@@ -467,7 +479,9 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], [&counted, &[]], |run| {
         run.final_misses().iter().map(|misses| misses.contains(&false) && misses.contains(&true)).collect()
     });
-    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], with_examples, |run| {
+    let losses: Vec<Run> = failures.iter().map(|run| run.as_loss()).collect();
+    let with_losses = [with_examples[0], &[with_examples[1], &Vec::from_iter(&losses)].concat()];
+    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], with_losses, |run| {
         run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
     });
     expected.add_count("Stale reads, all runs", ["reads_stale", "reads"], with_examples, Run::stale_reads);

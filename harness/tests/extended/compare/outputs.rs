@@ -48,7 +48,10 @@ fn assert_plots_quote_the_table(page: &str, screen: &Cells) {
         for ((system, _), cell) in situations.iter().filter(|((_, own_label), _)| own_label == label) {
             let caption = group.split_once(&format!("<figcaption><b>{system}</b> ")).expect("each system has a plot").1;
             assert!(caption.starts_with(&format!("{cell}.")), "{system}: {label}: {cell}");
-            assert!(screen.get(&(system.clone(), label.into())).is_none_or(|own| own == cell), "{system}: {label}");
+            assert!(
+                screen.get(&(system.clone(), label.into())).is_none_or(|own| cell.starts_with(own)),
+                "{system}: {label}"
+            );
         }
     }
 }
@@ -91,7 +94,7 @@ fn first_number(cell: &str) -> Option<(f64, &str)> {
 }
 
 #[test]
-fn a_reader_that_leaves_with_the_answer_loses_no_file() {
+fn a_reader_that_leaves_with_the_result_loses_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let mut command = netsplit();
     command.args("compare ping-pong --nodes 3 --nemeses none --out .".split(' ')).current_dir(&dir);
