@@ -1,12 +1,12 @@
 //! Measures pauses: the periods in which clients get no successful response.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_checker::data::is_acknowledged;
-use netsplit_nemesis::Step;
+use netsplit_nemesis::{Fault, Step};
 
 use crate::judge::Results;
 use crate::plan::CLIENTS;
@@ -31,12 +31,32 @@ pub fn requests<'h>(recording: &Recording, operations: &[Operation<'h>]) -> Vec<
     operations.iter().filter(|attempt| first_attempt(attempt).is_none()).map(with_time).collect()
 }
 
-/// The periods in which a health check knows that a node is stopped or unreachable.
+/// The periods in which a load balancer avoids each node that serves clients.
 pub struct Outages(Vec<(String, Vec<Range<Duration>>)>);
 
 impl Outages {
-    /// Lists the outages of each node that serves clients. The health check notices one after `delay`.
+    /// Lists the periods in which a node is stopped or unreachable. A health check notices one after `delay`.
     pub fn new(case: &Case, recording: &Recording, delay: Duration) -> Outages {
+        Outages::by_rule(case, recording, delay, is_down)
+    }
+
+    /// Also lists the periods in which a fault hits a node that is up, or cuts it off from the majority.
+    fn with_impaired_nodes(case: &Case, recording: &Recording) -> Outages {
+        let nodes = case.client_facing_nodes();
+        Outages::by_rule(case, recording, Duration::ZERO, |fault, hosts, node| {
+            let is_reached = |peer: &&String| !fault.blocks(hosts, node, peer) && !fault.blocks(hosts, peer, node);
+            let is_target = !fault.targets().is_empty() && hosts.iter().any(|host| host == node);
+            is_down(fault, hosts, node) || is_target || 2 * nodes.iter().filter(is_reached).count() < nodes.len()
+        })
+    }
+
+    /// `is_avoided` gets a fault, the hosts that it hit, and a node.
+    fn by_rule(
+        case: &Case,
+        recording: &Recording,
+        delay: Duration,
+        is_avoided: impl Fn(&Fault, &[String], &str) -> bool,
+    ) -> Outages {
         // Clients that ask the service for its primary have no load balancer.
         if case.settings().discovers_nodes {
             return Outages(Vec::new());
@@ -45,8 +65,7 @@ impl Outages {
         let periods_of = |node: &String| {
             let is_affected = |step: &&Step| {
                 let hosts = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
-                let is_stopped = step.fault.stops_processes() && hosts.contains(node);
-                is_stopped || step.fault.blocks(hosts, CLIENTS, node) || step.fault.blocks(hosts, node, CLIENTS)
+                is_avoided(&step.fault, hosts, node)
             };
             let steps = case.schedule.iter().filter(is_affected);
             let intervals = steps.flat_map(|step| recording.resolve_step(step).active_intervals(case.length_ms));
@@ -64,34 +83,34 @@ impl Outages {
     }
 }
 
+fn is_down(fault: &Fault, hosts: &[String], node: &str) -> bool {
+    let is_stopped = fault.stops_processes() && hosts.iter().any(|host| host == node);
+    is_stopped || fault.blocks(hosts, CLIENTS, node) || fault.blocks(hosts, node, CLIENTS)
+}
+
 /// A request, as far as it concerns a pause.
 #[derive(Clone, Copy, Debug)]
-pub struct Request<'h> {
+pub struct Request {
     /// The time of its first attempt.
     pub sent_at: Duration,
     /// The time at which it was served, if it was.
     pub served_at: Option<Duration>,
-    /// The node that its client happened to choose, if the client could have chosen another.
-    pub chosen_node: Option<&'h str>,
 }
 
-/// Returns the longest pause of a run, from its first fault to the end of its last, for clients that avoid a node while it
-/// is down.
+/// Returns the longest pause of a run, from its first fault to the end of its last, at the nodes that the faults spare.
+///
+/// A run has few clients. If all of them wait at an impaired node, that shows nothing about the other nodes.
 pub fn of_run(case: &Case, recording: &Recording, results: &Results, operations: &[Operation<'_>]) -> Duration {
     let Some(period) = period_of_faults(results) else { return Duration::ZERO };
-    let outages = Outages::new(case, recording, Duration::ZERO);
+    let outages = Outages::with_impaired_nodes(case, recording);
     let mut requests = requests(recording, operations);
     requests.retain(|(request, _)| !outages.divert(request));
 
-    let used_nodes: BTreeSet<&str> = requests.iter().map(|(request, _)| request.node()).collect();
-    let has_choice = used_nodes.len() > 1 && !case.settings().discovers_nodes;
-    let pause_of = |requests: Vec<Request<'_>>| {
-        // This is the expected maximum of the gaps between requests at random times.
-        let count = f64::from(u32::try_from(requests.len()).unwrap_or(u32::MAX)).max(1.0);
-        let interval = Duration::from_millis(case.length_ms - case.start_ms).mul_f64(count.ln() / count);
-        measure(&requests, &period, &period, interval)
+    let pause_of = |requests: Vec<Request>| {
+        let count = u32::try_from(requests.len()).unwrap_or(u32::MAX).max(1);
+        measure(&requests, &period, &period, length(&case.main_phase()) / count)
     };
-    reads_and_writes(&requests, has_choice).map(pause_of).into_iter().max().unwrap_or_default()
+    reads_and_writes(&requests).map(pause_of).into_iter().max().unwrap_or_default()
 }
 
 /// Returns the time from the start of the first fault to the end of the last.
@@ -103,9 +122,9 @@ pub fn period_of_faults(results: &Results) -> Option<Range<Duration>> {
 
 /// Returns the longest wait of the `requests` in `period`, or zero if a slower route explains it.
 ///
-/// The other requests of the period `typical` show the latency of that route. Requests are at most `interval` apart.
+/// The other requests of the period `typical` show the latency of that route. Requests are about `interval` apart.
 pub fn measure(
-    requests: &[Request<'_>],
+    requests: &[Request],
     period: &Range<Duration>,
     typical: &Range<Duration>,
     interval: Duration,
@@ -125,16 +144,15 @@ pub fn measure(
 /// Returns the longest wait in the reads or in the other requests of `period`, whatever its cause.
 pub(crate) fn longest_pause(operations: &[Operation<'_>], period: &Range<Duration>) -> Duration {
     let requests: Vec<_> = operations.iter().map(|request| (*request, served_at(request))).collect();
-    let waits = reads_and_writes(&requests, false).map(|requests| length(&longest_wait(&requests, period)));
+    let waits = reads_and_writes(&requests).map(|requests| length(&longest_wait(&requests, period)));
     waits.into_iter().max().unwrap_or_default()
 }
 
 /// Separates the reads from the other requests. A refused write does not end a pause, so it is omitted.
-fn reads_and_writes<'h>(requests: &[(Operation<'h>, Option<Duration>)], has_choice: bool) -> [Vec<Request<'h>>; 2] {
-    let to_request = |(request, served_at): &(Operation<'h>, Option<Duration>)| Request {
+fn reads_and_writes(requests: &[(Operation<'_>, Option<Duration>)]) -> [Vec<Request>; 2] {
+    let to_request = |(request, served_at): &(Operation<'_>, Option<Duration>)| Request {
         sent_at: request.invocation().time,
         served_at: *served_at,
-        chosen_node: request.invocation().node.filter(|_| has_choice),
     };
     [true, false].map(|is_read| {
         let is_refused = |request: &Operation<'_>| !is_read && request.is_ok() && !is_acknowledged(request);
@@ -146,26 +164,17 @@ fn reads_and_writes<'h>(requests: &[(Operation<'h>, Option<Duration>)], has_choi
 
 /// Returns the longest time from a request of `period` to the next success of that request or of a later one. Without
 /// such a success, the wait ends with the period. The `requests` are in the order in which they were sent.
-fn longest_wait(requests: &[Request<'_>], period: &Range<Duration>) -> Range<Duration> {
+fn longest_wait(requests: &[Request], period: &Range<Duration>) -> Range<Duration> {
     let mut longest = Duration::ZERO..Duration::ZERO;
     let mut next_success = None;
-    for (position, request) in requests.iter().enumerate().rev() {
+    for request in requests.iter().rev() {
         next_success = next_success.into_iter().chain(request.served_at).min();
         let wait = request.sent_at..next_success.unwrap_or(period.end);
-        if period.contains(&wait.start)
-            && length(&wait) > length(&longest)
-            && !is_at_one_node(&requests[position..], &wait)
-        {
+        if period.contains(&wait.start) && length(&wait) > length(&longest) {
             longest = wait;
         }
     }
     longest
-}
-
-/// Returns whether all requests from the first half of a wait happened to go to one node. The others may have been serving.
-fn is_at_one_node(requests: &[Request<'_>], wait: &Range<Duration>) -> bool {
-    let mut early_requests = requests.iter().take_while(|request| request.sent_at <= wait.start + length(wait) / 2);
-    requests[0].chosen_node.is_some() && early_requests.all(|request| request.chosen_node == requests[0].chosen_node)
 }
 
 fn length(period: &Range<Duration>) -> Duration {

@@ -340,6 +340,7 @@ fn a_write_that_loses_to_a_failed_write_just_after_a_partition_is_found() {
 fn a_named_fault_hits_the_only_host_that_has_data() {
     let screen = screen_of("redis --nodes 3 --nemeses amnesia --seeds 0..1");
     assert!(screen[&("redis".into(), "amnesia".into())].contains("loses writes"), "{screen:?}");
+    assert!(screen[&("redis".into(), "amnesia".into())].contains("served if it hits Redis"), "{screen:?}");
     for label in ["Lost writes", "Alias given twice"] {
         assert_eq!(screen[&("redis".into(), label.into())], "by disk loss (amnesia)");
     }

@@ -56,6 +56,8 @@ pub(super) struct Window {
     pub(super) period: Range<Duration>,
     /// Whether one fault lasts throughout the period. Otherwise, faults come and go, and end with the period.
     pub(super) is_long_fault: bool,
+    /// Whether the latencies include new connections, because faults that come and go make clients reconnect.
+    pub(super) counts_new_connections: bool,
     /// The longest time between two requests.
     pub(super) interval: Duration,
     /// The time in which the requests visit every key.
@@ -78,7 +80,7 @@ pub(crate) struct Stream {
     pub(crate) served: Ratio,
     /// The same share, including any failover.
     pub(crate) served_from_start: Ratio,
-    /// The latencies of the successful requests that reused a connection, or of all if none did.
+    /// The latencies of the successful requests that reused a connection, or of all if none did or the window counts all.
     pub(crate) latencies: Vec<Duration>,
     /// The pause, or `None` if no request succeeded before the fault.
     pub(crate) downtime: Option<Downtime>,
@@ -99,8 +101,8 @@ impl Stream {
         };
 
         let mut latencies = latencies_of(false);
-        if latencies.is_empty() {
-            latencies = latencies_of(true);
+        if latencies.is_empty() || window.counts_new_connections {
+            latencies.extend(latencies_of(true));
         }
 
         Stream {
@@ -147,8 +149,7 @@ fn downtime(attempts: &[Attempt], window: &Window) -> Option<Downtime> {
 }
 
 fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
-    // The steady requests never wait for each other, so those to one node cannot delay those to another node.
-    let to_request = |&Attempt { sent_at, served_at, .. }| pause::Request { sent_at, served_at, chosen_node: None };
+    let to_request = |&Attempt { sent_at, served_at, .. }| pause::Request { sent_at, served_at };
     let requests: Vec<_> = attempts.iter().map(to_request).collect();
     pause::measure(&requests, &window.period, &window.measured(), window.interval)
 }
@@ -171,7 +172,14 @@ mod tests {
         let interval = Duration::from_millis(100);
         Stream::new(
             &attempts,
-            &Window { period, is_long_fault, interval, key_cycle: 7 * interval, head_start: Duration::ZERO },
+            &Window {
+                period,
+                is_long_fault,
+                counts_new_connections: false,
+                interval,
+                key_cycle: 7 * interval,
+                head_start: Duration::ZERO,
+            },
         )
     }
 

@@ -113,7 +113,15 @@ pub(super) fn window(completed_run: &CompletedRun<'_>) -> Option<Window> {
     // The workload's requests leave at any millisecond of a tick.
     let head_start = Duration::from_millis(case.tick_ms.saturating_sub(1) / 2);
     let is_long_fault = run.scenario.has_long_fault();
-    Some(Window { period, is_long_fault, interval, key_cycle: settings.key_cycle(), head_start })
+    let counts_new_connections = run.scenario.situation().is_some_and(Situation::has_passing_faults);
+    Some(Window {
+        period,
+        is_long_fault,
+        counts_new_connections,
+        interval,
+        key_cycle: settings.key_cycle(),
+        head_start,
+    })
 }
 
 pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], window: &Window) -> Streams {

@@ -135,7 +135,9 @@ fn with_exceeded_limit(
     } else {
         finding.exceeded_in = Some(situation.clone());
     }
-    finding.evidence = format!("{}, but {} {during}", finding.evidence, format_estimate(figure, estimate));
+    let is_unbounded = *figure == TAKEDOWN && estimate.value.is_infinite();
+    let value = if is_unbounded { "unbounded".to_owned() } else { format_estimate(figure, estimate) };
+    finding.evidence = format!("{}, but {value} {during}", finding.evidence);
     finding
 }
 

@@ -36,6 +36,8 @@ pub(crate) struct SituationRow {
     pub(crate) lost_writes: u64,
     /// The most claims that one run lost.
     pub(crate) lost_claims: u64,
+    /// The host that a nemesis hit in its worst run, if that is no node but a server such as Redis.
+    pub(crate) worst_supporting_host: Option<String>,
     /// The number of seeds that had every placement.
     pub(crate) seeds: usize,
     /// The number of seeds that measured a pause, including those that only repeated a failover.
@@ -191,6 +193,7 @@ impl<'a> Runs<'a> {
             estimates,
             lost_writes: self.most_lost_writes(),
             lost_claims,
+            worst_supporting_host: self.worst_supporting_host(),
             seeds: by_seed(self.iter().filter(|run| !run.run.is_failover), |_| Some(())).count(),
             pause_samples: by_seed(self.iter(), |run| run.figures.pause).count(),
             situation: self.situation,
@@ -261,6 +264,26 @@ impl<'a> Runs<'a> {
         Some(Estimate { at_least: highest.value, ..highest })
     }
 
+    /// The requests of a run give the interval of a single seed. With more seeds, it predicts the worst run of the next.
+    fn worst_latency(&self, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
+        let worst_values =
+            by_seed(self.iter(), &of_run).filter_map(|runs| runs.iter().map(|run| run.value).reduce(f64::max));
+        let seeds: Vec<Estimate> = worst_values.map(Estimate::exact).collect();
+        if seeds.len() == 1 {
+            return self.highest(of_run);
+        }
+        Some(Estimate { is_provisional: false, ..Estimate::worst_case(&seeds)? })
+    }
+
+    /// Returns the host that a nemesis hit in its worst run, if that host serves no clients.
+    fn worst_supporting_host(&self) -> Option<String> {
+        let shares = self.iter().filter_map(|run| Some((self.profile.served_in(run)?, run.run.scenario.hosts())));
+        let (share, [host]) = shares.min_by(|a, b| a.0.total_cmp(&b.0))? else { return None };
+        let is_node = self.profile.placement.nodes.iter().any(|(node, _)| node == host);
+        (matches!(self.situation, Situation::Nemesis(_)) && share < 1.0 && !is_node)
+            .then(|| self.profile.host_name(host))
+    }
+
     /// The worst case is unknown unless the test setup works and every placement of the fault was measured.
     pub(super) fn pause(&self) -> Option<Estimate> {
         self.profile.claim()?;
@@ -324,7 +347,7 @@ impl<'a> Runs<'a> {
             let runs = self.iter().map(|run| latencies(run, kinds, region, true));
             Estimate::percentile(&Distribution::from_runs(runs), percent.into())
         } else {
-            self.highest(|run| {
+            self.worst_latency(|run| {
                 let streams =
                     self.profile.weighted_streams(run, |id| kinds(id.kind) && is_in(id, region) && !id.is_cut_off);
                 estimate_quantile(&streams, f64::from(percent) / 100.0).filter(|_| !run.run.is_failover)

@@ -13,7 +13,6 @@ use crate::table::Scorecard;
 use crate::table::figures::{DUPLICATE_ALIASES, Figure, LOST_WRITES, MISSED_NEW_LINKS, RPO, STALE_AGE, TAKEDOWN};
 use crate::table::scorecard::{Guarantee, Property, SHORTENER};
 use crate::table::sightings::{Cause, Sightings};
-use crate::table::situations::SituationRow;
 
 const UNBOUNDED: &str = "unbounded in a partition";
 
@@ -33,8 +32,9 @@ pub(crate) fn guarantee(card: &Scorecard) -> TableCell {
         Guarantee::TradedAway { name, .. } => weakness(name),
         Guarantee::Untested { name, faults } => weakness(format!("{name}, {}", describe_untested(faults))),
         Guarantee::Disclaimed(name) => weakness(format!("less than {name}")),
-        Guarantee::Holds { name, excluded_faults, .. } if !excluded_faults.is_empty() => {
-            weakness(format!("{name}, not under {}", excluded_faults.join(" or ")))
+        Guarantee::Holds { name, excluded_faults, needs_clocks } if !excluded_faults.is_empty() => {
+            let clocks = if *needs_clocks { format!(" {IF_CLOCKS_AGREE}") } else { String::new() };
+            weakness(format!("{name}{clocks}, not under {}", excluded_faults.join(" or ")))
         }
         Guarantee::Holds { name, needs_clocks: true, .. } => weakness(format!("{name} {IF_CLOCKS_AGREE}")),
         Guarantee::Holds { name, .. } if card.is_example => TableCell::plain(name),
@@ -128,7 +128,12 @@ fn oldest_read(card: &Scorecard) -> Option<(&Situation, Estimate)> {
 
 pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
     let Some(causes) = describe_causes(&card.stale_reads) else {
-        return if card.has_checked_reads { unseen_stale_read(card, "none") } else { TableCell::not_measured() };
+        let searched = absence(card, Property::FreshReads, None, "none");
+        return if card.has_checked_reads {
+            unseen_stale_read(card, "none", &searched)
+        } else {
+            TableCell::not_measured()
+        };
     };
 
     let Some((situation, age)) = oldest_read(card) else { return anomaly(causes) };
@@ -181,14 +186,13 @@ fn unless_data_is_lost(card: &Scorecard, absence: &str) -> TableCell {
         .map_or_else(|| TableCell::plain(absence), |condition| weakness(format!("{absence}{condition}")))
 }
 
-/// Returns the cell of a kind of stale read that no run showed.
-fn unseen_stale_read(card: &Scorecard, if_guaranteed: &str) -> TableCell {
-    let text = match &card.stale_reads.causes {
-        causes if !causes.is_empty() => NONE_SEEN.to_owned(),
-        _ if card.needs_clocks_for_reads() => return weakness(format!("{if_guaranteed} {IF_CLOCKS_AGREE}")),
-        _ => absence(card, Property::FreshReads, None, if_guaranteed),
-    };
-    unless_data_is_lost(card, &text)
+/// Returns the cell of a kind of stale read that no run showed. `if_unproven` is its text unless a guarantee rules it out.
+fn unseen_stale_read(card: &Scorecard, if_guaranteed: &str, if_unproven: &str) -> TableCell {
+    match card.stale_reads.causes.first() {
+        None if card.needs_clocks_for_reads() => weakness(format!("{if_guaranteed} {IF_CLOCKS_AGREE}")),
+        None if card.is_example && card.guarantees(Property::FreshReads) => unless_data_is_lost(card, if_guaranteed),
+        _ => unless_data_is_lost(card, if_unproven),
+    }
 }
 
 /// Returns a figure about links without faults, and in a partition. Each is `None` unless it is above zero.
@@ -201,7 +205,7 @@ pub(crate) fn missed_new_links(card: &Scorecard) -> TableCell {
     match seen_with_links(card, &MISSED_NEW_LINKS) {
         [Some(share), _] => anomaly(format!("{} without faults", format_value(&MISSED_NEW_LINKS, share.value))),
         [None, Some(_)] => anomaly("by partition"),
-        _ if card.value(&MISSED_NEW_LINKS).is_some() => unseen_stale_read(card, "never"),
+        _ if card.value(&MISSED_NEW_LINKS).is_some() => unseen_stale_read(card, "never", NONE_SEEN),
         _ => TableCell::not_measured(),
     }
 }
@@ -211,11 +215,15 @@ pub(crate) fn takedown(card: &Scorecard) -> TableCell {
     let describe_partition = |time: Estimate| {
         if time.value.is_infinite() { UNBOUNDED.to_owned() } else { format!("{} in a partition", format_time(time)) }
     };
-    let parts: Vec<String> = usual.map(format_time).into_iter().chain(partitioned.map(describe_partition)).collect();
+    let parts: Vec<String> =
+        [usual.map(format_time), describe_missed_invalidation(card), partitioned.map(describe_partition)]
+            .into_iter()
+            .flatten()
+            .collect();
 
     match parts[..] {
         _ if card.missing_features.contains(&Offer::Delete) => weakness("no deletion"),
-        [] if card.value(&TAKEDOWN).is_some() => unseen_stale_read(card, "none"),
+        [] if card.value(&TAKEDOWN).is_some() => unseen_stale_read(card, "none", NONE_SEEN),
         [] => TableCell::not_measured(),
         _ => anomaly(parts.join("; ")),
     }
@@ -230,16 +238,10 @@ fn format_time(time: Estimate) -> String {
     }
 }
 
-/// Describes how long a cache serves a link whose update it has missed, if a lost host made it miss one.
+/// Describes how long a cache serves a link whose change it has missed. One message invalidates after an update and a delete.
 fn describe_missed_invalidation(card: &Scorecard) -> Option<String> {
-    let is_stale =
-        |row: &&SituationRow| row.situation.is_loss_of_hosts() && row.value(&STALE_AGE).is_some_and(f64::is_infinite);
-    let row = card.situations.iter().find(is_stale).filter(|_| !card.cache_lifetime.is_zero())?;
-    Some(format!(
-        "up to the TTL of {} {}",
-        humantime::format_duration(card.cache_lifetime),
-        during(card, &row.situation)
-    ))
+    let (lifetime, situation) = card.missed_invalidation.as_ref()?;
+    Some(format!("up to the TTL of {} {}", humantime::format_duration(*lifetime), during(card, situation)))
 }
 
 pub(crate) fn describe_untested(faults: &[Cause]) -> String {

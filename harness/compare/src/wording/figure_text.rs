@@ -16,7 +16,7 @@ pub(crate) fn format_value(figure: &Figure, value: f64) -> String {
         Unit::PerRequest => format!("{value:.1}"),
         _ if value <= 0.0 || value >= 1.0 => format!("{:.0}%", 100.0 * value),
         _ if value < 0.01 => format!("{:.2}%", (100.0 * value).max(0.01)),
-        _ if (0.1..0.9).contains(&value) => format!("{:.0}%", 100.0 * value),
+        _ if (0.1..0.895).contains(&value) => format!("{:.0}%", 100.0 * value),
         _ => format!("{:.1}%", (100.0 * value).min(99.9)),
     }
 }

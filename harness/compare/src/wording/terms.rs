@@ -83,7 +83,8 @@ pub(crate) fn describe_served(share: f64, row: &SituationRow) -> String {
         (Situation::Nemesis(_) | Situation::Schedule(_), count) => format!(" (mean of {count} seeds)"),
         _ => String::new(),
     };
-    format!("{} served{basis}", format_value(&READS_SERVED, share))
+    let target = row.worst_supporting_host.as_ref().map_or_default(|host| format!(" if it hits {host}"));
+    format!("{} served{target}{basis}", format_value(&READS_SERVED, share))
 }
 
 fn pause(

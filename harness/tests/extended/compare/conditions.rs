@@ -13,7 +13,14 @@ fn a_write_that_only_a_cache_has_missed_is_stale_and_not_lost() {
         "{screen:?}"
     );
     assert!(cell("Stale reads").contains("up to the TTL of 1day if one host fails"), "{screen:?}");
-    assert!(cell("Takedown delay").ends_with("unbounded in a partition"), "{screen:?}");
+    assert!(cell("Takedown delay").ends_with("if one host fails; unbounded in a partition"), "{screen:?}");
+}
+
+#[test]
+fn a_guarantee_has_all_of_its_conditions() {
+    let screen = screen_of("quorum:versions=timestamp:fsync=periodic --nodes 3 --nemeses none --seeds 0..1");
+    let guarantee = screen.iter().find(|((_, label), _)| label == "Guarantee").unwrap().1;
+    assert_eq!(guarantee, "linearizable if clocks agree, not under power-loss");
 }
 
 #[test]
@@ -50,10 +57,14 @@ fn a_run_calls_a_failover_a_pause_but_not_the_wait_at_one_slow_node() {
 
     let slow_node = "slow=n1,delay={constant=600},at=4s,for=5s";
     assert_eq!(pause_of(&["crdt", "--nodes", "3", "--workload", "retarget", "--fault", slow_node]), "none");
-    for length in ["1s", "5s"] {
-        let pause =
-            pause_of(&["raft", "--workload", "retarget", "--fault", &format!("crash=leader,at=5s,for={length}")]);
-        assert!(pause.starts_with("0.") && *pause >= *"0.30 s", "{length}: {pause}");
+    let minority = "cut=[['n1','n2'],['n3','n4','n5']],at=4s,for=5s";
+    assert_eq!(pause_of(&["quorum", "--workload", "retarget", "--fault", minority]), "none");
+
+    // In some of these runs, the waiting clients happen to be at one node.
+    for (seed, length) in [("0", "1s"), ("0", "6s"), ("3", "6s"), ("4", "6s")] {
+        let crash = format!("crash=leader,at=2s,for={length}");
+        let pause = pause_of(&["raft", "--nodes", "3", "--seed", seed, "--fault", &crash]);
+        assert!(pause.starts_with("0.") && *pause >= *"0.30 s", "{seed}, {length}: {pause}");
     }
 }
 

@@ -25,6 +25,7 @@ pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> 
         estimates: BTreeMap::from([((figure.key, None), estimate)]),
         lost_writes: 0,
         lost_claims: 0,
+        worst_supporting_host: None,
         seeds: 1,
         pause_samples: 1,
     }
