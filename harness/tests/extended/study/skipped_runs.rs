@@ -14,8 +14,11 @@ const STUDY: &str = "
 
 fn statuses(results: &Results) -> Vec<Vec<&Value>> {
     let of_design = |decision| {
-        let cells =
-            Value::get(decision, "results").and_then(Value::as_array).unwrap().iter().map(|result| &result["status"]);
+        let cells = Value::get(decision, "results")
+            .and_then(Value::as_array)
+            .expect("a decision has results")
+            .iter()
+            .map(|result| &result["status"]);
         [&decision["system"], &decision["chosen"]].into_iter().chain(cells).collect()
     };
     results.of_kind("decision").map(of_design).collect()

@@ -42,7 +42,7 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
         let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?
             .with_state_log(state_log, variant.version_source);
         match variant.sync_interval {
-            Some(interval) => _ = spawn(replica.clone().sync_periodically(interval)),
+            Some(interval) => spawn(replica.clone().sync_periodically(interval)),
             None => node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| replica.rank(code)),
         }
 

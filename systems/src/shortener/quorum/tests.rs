@@ -273,8 +273,8 @@ fn a_link_stays_deleted_after_any_concurrent_update_and_can_be_created_again() {
                 tokio::time::sleep(Duration::from_millis(delay_ms)).await;
                 updater.retarget(&n3, &code, "https://new.org").await
             };
-            let (deleted, updated) = futures::join!(deleter.delete(&n1, &code), update);
-            assert!(deleted == Ok(WriteResult::Done) && updated.is_ok());
+            let (deletion, update) = futures::join!(deleter.delete(&n1, &code), update);
+            assert!(deletion == Ok(WriteResult::Done) && update.is_ok());
 
             let after_delete = deleter.follow(&n2, &code).await.unwrap();
             assert_eq!(deleter.delete(&n2, &code).await, Ok(WriteResult::Absent));
