@@ -273,8 +273,8 @@ fn each_setting_of_the_example_changes_exactly_its_own_cells() {
         [
             "linearizable (no violation seen)",
             "none in 20 of 28 placements unless db is lost",
-            "none in 20 of 28 placements",
-            "none in 20 of 28 placements",
+            "none in 20 of 28 placements unless db is lost",
+            "none in 20 of 28 placements unless db is lost",
             "db's side",
             "down if db fails"
         ]
