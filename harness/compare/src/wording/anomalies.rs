@@ -54,11 +54,11 @@ pub(crate) fn regions_with_data_loss(card: &Scorecard) -> Option<String> {
     })
 }
 
-/// Returns the failure that takes acknowledged writes with it for good, as in `a host fails`.
+/// Returns the failure that permanently loses acknowledged writes, as in `a host fails`.
 pub(crate) fn describe_lasting_loss(card: &Scorecard) -> Option<String> {
-    let place =
+    let location =
         if card.lost_writes.has(&Cause::HostLoss) { "a host".to_owned() } else { regions_with_data_loss(card)? };
-    Some(format!("{place} fails"))
+    Some(format!("{location} fails"))
 }
 
 /// Lists the circumstances of an anomaly, as in `by partition, power loss`, or returns `None` if it has no example.
@@ -69,8 +69,8 @@ fn describe_causes(Sightings { causes, .. }: &Sightings) -> Option<String> {
     })
 }
 
-/// Says why an anomaly counts as absent, in one situation or in all. Only an example system has been tested enough for a
-/// guarantee.
+/// Returns the evidence that an anomaly is absent, in one situation or in all. Only an example system has been tested
+/// enough for a guarantee.
 pub(crate) fn absence(
     card: &Scorecard,
     property: Property,
@@ -137,19 +137,19 @@ pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
     };
 
     let Some((situation, age)) = oldest_read(card) else { return anomaly(causes) };
-    let usual =
+    let without_faults =
         card.during(&Situation::Healthy).and_then(|row| row.estimate(&STALE_AGE, None)).filter(|age| age.value > 0.0);
     let missed_invalidation = describe_missed_invalidation(card);
     let worst = match situation {
         Situation::Healthy => return anomaly(format_age(age)),
         Situation::Partition if age.value.is_infinite() => Some(UNBOUNDED.to_owned()),
         _ if situation.is_loss_of_hosts() && missed_invalidation.is_some() => None,
-        _ if usual.is_some() => Some(format!("{} {}", format_age(age), during(card, situation))),
+        _ if without_faults.is_some() => Some(format!("{} {}", format_age(age), during(card, situation))),
         _ => Some(format_age(age)),
     };
 
     // An age says more than the fact that reads are stale without faults.
-    let parts = [Some(usual.map_or(causes, format_time)), missed_invalidation, worst];
+    let parts = [Some(without_faults.map_or(causes, format_time)), missed_invalidation, worst];
     anomaly(parts.into_iter().flatten().collect::<Vec<_>>().join("; "))
 }
 
@@ -211,12 +211,12 @@ pub(crate) fn missed_new_links(card: &Scorecard) -> TableCell {
 }
 
 pub(crate) fn takedown(card: &Scorecard) -> TableCell {
-    let [usual, partitioned] = seen_with_links(card, &TAKEDOWN);
+    let [without_faults, partitioned] = seen_with_links(card, &TAKEDOWN);
     let describe_partition = |time: Estimate| {
         if time.value.is_infinite() { UNBOUNDED.to_owned() } else { format!("{} in a partition", format_time(time)) }
     };
     let parts: Vec<String> =
-        [usual.map(format_time), describe_missed_invalidation(card), partitioned.map(describe_partition)]
+        [without_faults.map(format_time), describe_missed_invalidation(card), partitioned.map(describe_partition)]
             .into_iter()
             .flatten()
             .collect();

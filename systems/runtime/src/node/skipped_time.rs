@@ -38,7 +38,7 @@ pub struct PastTraffic {
 }
 
 impl PastTraffic {
-    /// Draws the age of the entry for a key with this `share`, or returns `None` if the entry has expired. The cache gets
+    /// Returns a random age for the entry of a key with this `share`, or `None` if the entry has expired. The cache gets
     /// `hourly_reads`. An update renews an entry, and a read renews it only after its `lifetime`.
     ///
     /// The renewals of an entry form a renewal process, and this is the stationary distribution of its age.

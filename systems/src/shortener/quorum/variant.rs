@@ -18,7 +18,7 @@ pub(super) struct VariantConfig {
     pub(super) version_source: VersionSource,
     /// Whether a replica syncs a write to disk before acknowledging it.
     pub(super) sync_before_ack: bool,
-    /// The time between two syncs of a replica that does not promise to sync each write.
+    /// The time between two syncs of a replica that does not sync each write.
     pub(super) sync_interval: Option<Duration>,
     /// Whether a hint counts toward a quorum.
     pub(super) is_sloppy: bool,

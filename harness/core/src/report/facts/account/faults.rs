@@ -37,7 +37,7 @@ pub(super) fn outages(scene: &Scene<'_, '_>) -> Vec<Fact> {
                 }));
             } else if scene.context.is_small() || restart.is_none() || scene.violation.is_some() || ends_last_copy {
                 facts.push(stop);
-                // Without operations, the anomaly is what the host did after its restart.
+                // Without operations, the anomaly is the host's behavior after its restart.
                 let restart = restart.filter(|_| scene.operations.is_empty());
                 facts.extend(restart.map(|at| Fact::new(at, &replica.name, FactKind::Restarted)));
             }
