@@ -154,6 +154,16 @@ impl Jobs<'_> {
     }
 }
 
+impl<E> JobsError<E> {
+    /// Converts the error of a failed job.
+    pub fn map<F>(self, convert: impl FnOnce(E) -> F) -> JobsError<F> {
+        match self {
+            JobsError::Stopped { done, all } => JobsError::Stopped { done, all },
+            JobsError::Failed(error) => JobsError::Failed(convert(error)),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -141,8 +141,9 @@ pub fn measure(
     if length(&wait) > interval + 2 * p90 { length(&wait) } else { Duration::ZERO }
 }
 
-/// Returns the longest wait in the reads or in the other requests of `period`, whatever its cause.
-pub(crate) fn longest_pause(operations: &[Operation<'_>], period: &Range<Duration>) -> Duration {
+/// Returns the longest wait in the reads or in the other requests of `period`, whatever its cause. A plan that must
+/// outlast a failover needs this upper bound of the pause.
+pub(crate) fn wait_of_any_cause(operations: &[Operation<'_>], period: &Range<Duration>) -> Duration {
     let requests: Vec<_> = operations.iter().map(|request| (*request, served_at(request))).collect();
     let waits = reads_and_writes(&requests).map(|requests| length(&longest_wait(&requests, period)));
     waits.into_iter().max().unwrap_or_default()

@@ -67,12 +67,14 @@ use netsplit_campaign::execution::worker;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::{CampaignError, SweepError};
 use netsplit_checker::Evidence;
+use netsplit_compare::experiment::MeasureError;
 use netsplit_core::deployment::Deployment;
 use netsplit_core::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
 use netsplit_core::notice;
 use netsplit_core::plan::BadConfig;
 use netsplit_core::registry::{Registry, UnknownNameError};
 use netsplit_core::simulate::{ErrorScope, SimulationError};
+use netsplit_learn::matrix::MatrixError;
 use netsplit_programs::ProgramRegistry;
 use tokio::runtime::{Builder, Runtime};
 
@@ -266,6 +268,16 @@ impl From<SweepError> for CliError {
 impl From<JobsError<SweepError>> for CliError {
     fn from(jobs_error: JobsError<SweepError>) -> CliError {
         interrupt::jobs_error(jobs_error, CliError::from)
+    }
+}
+
+impl From<JobsError<MatrixError>> for CliError {
+    fn from(jobs_error: JobsError<MatrixError>) -> CliError {
+        interrupt::jobs_error(jobs_error, |error| match error {
+            MatrixError::Sweep(error) => error.into(),
+            MatrixError::Comparison(MeasureError::Plan(error)) => error.into(),
+            MatrixError::Comparison(error) => CliError::internal(error),
+        })
     }
 }
 

@@ -100,10 +100,7 @@ const COMMON_FILES: &[(&str, &str)] =
     &[(".cargo/config.toml", include_str!("../../template/cargo-config.toml")), (".gitignore", "/target\n/results\n")];
 
 const DESIGN_FILES: &[(&str, &str)] = &[
-    (
-        "Cargo.toml",
-        concat!(include_str!("../../template/design/manifest.toml"), include_str!("../../template/profile.toml")),
-    ),
+    ("Cargo.toml", include_str!("../../template/design/manifest.toml")),
     ("src/lib.rs", include_str!("../../template/design/lib.rs")),
     ("src/replica.rs", include_str!("../../template/design/replica.rs")),
     ("src/main.rs", include_str!("../../template/design/main.rs")),
@@ -111,7 +108,7 @@ const DESIGN_FILES: &[(&str, &str)] = &[
 ];
 
 const REGISTER_FILES: &[(&str, &str)] = &[
-    ("Cargo.toml", concat!(include_str!("../../template/manifest.toml"), include_str!("../../template/profile.toml"))),
+    ("Cargo.toml", include_str!("../../template/manifest.toml")),
     ("src/lib.rs", include_str!("../../template/lib.rs")),
     ("tests/register.rs", include_str!("../../template/test.rs")),
     ("examples/netsplit.rs", include_str!("../../template/program.rs")),

@@ -45,7 +45,8 @@ fn includes(source: Source, Run { scenario, seed, .. }: &Run, settings: &Compari
         Source::RegionLosses => scenario.belongs_to(&Situation::RegionLoss),
         Source::HostFailovers | Source::RegionFailovers => false,
         Source::Situation(index) | Source::WorstOfSituation(index) => {
-            scenario.belongs_to(&settings.all_situations()[index])
+            let situation = &settings.all_situations()[index];
+            scenario.belongs_to(situation) || settings.names(situation) && scenario.probes_links_in(situation)
         }
     };
     is_included && (source.is_worst_case() || *seed < SEED_BUDGET)

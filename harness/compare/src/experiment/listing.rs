@@ -106,7 +106,8 @@ impl Experiment {
     }
 
     /// Returns whether the design gets a run for `operation`. The runs of a real program or of a study's workload are
-    /// expensive, so they need a request for it.
+    /// expensive, so they need a request for it. The first screen shows only a replacement, and the test suite tries the
+    /// other operations on the correct example systems.
     fn measures(&self, operation: Operation) -> bool {
         let compared = &self.compared_system;
         let is_possible = match operation {
@@ -116,7 +117,8 @@ impl Experiment {
         let is_default = if compared.is_real() {
             operation == Operation::Replace && compared.claims(operation)
         } else {
-            compared.is_shortener()
+            let is_tested = compared.is_example() && compared.system.claims.iter().all(|claim| !claim.weakened);
+            compared.is_shortener() && (operation == Operation::Replace || self.settings.is_detailed || !is_tested)
         };
         is_possible
             && (is_default && self.settings.traffic.is_none() || self.settings.names(&Situation::Operation(operation)))
@@ -200,12 +202,7 @@ impl Experiment {
         }
 
         if self.compared_system.is_shortener() {
-            // The search looks for the stale reads of a real program, whose runs are expensive.
-            let may_be_stale =
-                !self.compared_system.is_real() && !self.compared_system.rules_out(STALE_READ, "partition");
-            let mut minorities = vec![Vec::new()];
-            minorities.extend(self.minorities().into_iter().filter(|_| may_be_stale || self.settings.is_detailed));
-            probes.extend(minorities.into_iter().map(|minority| (Group::Links, Probe::Links { minority })));
+            probes.extend(self.link_probes().into_iter().map(|probe| (Group::Links, probe)));
         }
 
         if self.settings.is_detailed {
@@ -214,6 +211,27 @@ impl Experiment {
             probes.extend(
                 self.minorities().into_iter().map(|minority| (Group::Convergence, Probe::Convergence { minority })),
             );
+        }
+        probes
+    }
+
+    fn link_probes(&self) -> Vec<Probe> {
+        let system = &self.compared_system;
+        let mut probes = vec![Probe::Links { situation: Situation::Healthy, hosts: Vec::new() }];
+
+        // The search looks for the stale reads of a real program, whose runs are expensive.
+        let may_be_stale = !system.is_real() && !system.rules_out(STALE_READ, "partition");
+        if may_be_stale || self.settings.is_detailed {
+            let in_partition = |hosts| Probe::Links { situation: Situation::Partition, hosts };
+            probes.extend(self.minorities().into_iter().map(in_partition));
+        }
+
+        let has_cache = !system.cache_lifetime().is_zero();
+        let is_wanted = has_cache || may_be_stale && self.settings.is_detailed;
+        let can_delete = system.system.offers.contains(&Offer::Delete);
+        if can_delete && (is_wanted || self.settings.names(&Situation::NodeLoss)) {
+            let after_loss = |host| Probe::Links { situation: Situation::NodeLoss, hosts: vec![host] };
+            probes.extend(fallible_hosts(&self.sample).into_iter().map(after_loss));
         }
         probes
     }

@@ -1,6 +1,5 @@
 //! One design of a comparison, and what is known about it before any run.
 
-use super::Operation;
 use std::time::Duration;
 
 use netsplit_core::variant::Variant;
@@ -12,6 +11,7 @@ use netsplit_workloads::read_write::REGISTERS;
 use netsplit_workloads::retarget::RETARGET;
 use netsplit_workloads::set::SET;
 
+use super::Operation;
 use super::regions::Placement;
 use crate::plan::BadConfig;
 use crate::registry::Registry;
@@ -41,6 +41,11 @@ impl ComparedSystem {
     /// Returns the system with its parameters applied, at its default size.
     pub(crate) fn variant(&self) -> Option<Variant> {
         self.registry.variant(self.system.name, None).ok()
+    }
+
+    /// Returns the TTL of the caches of an example system, or zero if it has none.
+    pub(crate) fn cache_lifetime(&self) -> Duration {
+        self.variant().map_or_default(|variant| variant.cache_lifetime)
     }
 
     /// Returns whether the system is one of netsplit's simulated examples, whose timeouts and caches are known.

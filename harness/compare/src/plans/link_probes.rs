@@ -10,7 +10,8 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 use super::planner::{Avoided, Clients, Planner};
-use super::situations::{cut_off, set_faults};
+use super::situations::{cut_off, lose_hosts, set_faults};
+use crate::inputs::Situation;
 use crate::plan::to_millis;
 
 /// The number of new links, and of deleted links.
@@ -25,6 +26,7 @@ const VISITED_NODES: usize = 2;
 /// The visits to a deleted link at random times, at each of those nodes. In a partition, each can take a whole timeout.
 const VISITS: u32 = 6;
 const VISITS_IN_PARTITION: u32 = 1;
+const VISITS_AFTER_LOSS: u32 = 3;
 
 /// The times of one run.
 struct Phases {
@@ -35,52 +37,103 @@ struct Phases {
     visits: u32,
 }
 
-/// Plans the run. If `minority` has hosts, they are cut off until after the last visit.
-pub(super) fn plan(mut planner: Planner<'_>, minority: &[String]) -> Clients {
+/// The moment and the place of a write.
+struct Write {
+    at_ms: u64,
+    node: String,
+    /// The region of the node.
+    region: usize,
+}
+
+/// Plans the run. The fault of `situation` hits `hosts` until after the last visit.
+pub(super) fn plan(mut planner: Planner<'_>, situation: &Situation, hosts: &[String]) -> Clients {
     // The first visits open the connections and fill the caches.
     let ready_ms = (planner.settle_ms() + 6 * planner.round_trip_ms() + 100).next_multiple_of(planner.case.tick_ms);
-    let phases = if minority.is_empty() {
-        let horizon_ms = planner.horizon_ms();
-        Phases { writes_ms: ready_ms..ready_ms + horizon_ms, horizon_ms, visits: VISITS }
-    } else {
-        // The first half of the fault is left to the failover.
-        let eighth_ms = to_millis(planner.settings.scaled_fault_length()) / 8;
-        let writes_ms = ready_ms + 4 * eighth_ms..ready_ms + 5 * eighth_ms;
-        Phases { writes_ms, horizon_ms: 3 * eighth_ms, visits: VISITS_IN_PARTITION }
+    let end_ms = match situation {
+        Situation::Partition => plan_partition(&mut planner, hosts, ready_ms),
+        Situation::NodeLoss => plan_loss(&mut planner, hosts, ready_ms),
+        _ => plan_healthy(&mut planner, ready_ms),
     };
-    let end_ms = phases.writes_ms.end + phases.horizon_ms + planner.case.deadline_ms;
-
-    if !minority.is_empty() {
-        let partition = cut_off(planner.case, minority);
-        set_faults(planner.case, vec![partition], ready_ms, end_ms - ready_ms);
-        if planner.placement.sites().len() > 1 {
-            planner.avoided.push(Avoided { hosts: minority.to_vec(), period_ms: ready_ms..end_ms, is_isolated: true });
-        }
-    }
-
-    let link_count = if planner.case.settings().has_expensive_runs { REAL_PROGRAM_LINKS } else { LINKS };
-    for number in 0..link_count {
-        add_creator(&mut planner, &phases, number);
-        if planner.case.system.offers.contains(&Offer::Delete) {
-            add_takedown(&mut planner, &phases);
-        }
-    }
     planner.skip_final_reads();
     planner.finish(end_ms)
 }
 
-/// Returns a random moment for a write, the node that gets it, and the region of that node.
-fn choose_write(planner: &mut Planner<'_>, phases: &Phases) -> (u64, String, usize) {
+fn plan_healthy(planner: &mut Planner<'_>, ready_ms: u64) -> u64 {
+    let horizon_ms = planner.horizon_ms();
+    let phases = Phases { writes_ms: ready_ms..ready_ms + horizon_ms, horizon_ms, visits: VISITS };
+    add_links(planner, &phases);
+    phases.end_ms(planner)
+}
+
+/// The first half of the partition is left to the failover.
+fn plan_partition(planner: &mut Planner<'_>, minority: &[String], ready_ms: u64) -> u64 {
+    let eighth_ms = to_millis(planner.settings.scaled_fault_length()) / 8;
+    let writes_ms = ready_ms + 4 * eighth_ms..ready_ms + 5 * eighth_ms;
+    let phases = Phases { writes_ms, horizon_ms: 3 * eighth_ms, visits: VISITS_IN_PARTITION };
+    let end_ms = phases.end_ms(planner);
+
+    let partition = cut_off(planner.case, minority);
+    set_faults(planner.case, vec![partition], ready_ms, end_ms - ready_ms);
+    if planner.placement.sites().len() > 1 {
+        planner.avoided.push(Avoided { hosts: minority.to_vec(), period_ms: ready_ms..end_ms, is_isolated: true });
+    }
+    add_links(planner, &phases);
+    end_ms
+}
+
+/// Deletes links at the lost host in its last moments, so that some are acknowledged before the other hosts know of them.
+fn plan_loss(planner: &mut Planner<'_>, hosts: &[String], ready_ms: u64) -> u64 {
+    // A delete first opens its connection.
+    let burst_ms = (3 * planner.round_trip_ms() + 50).next_multiple_of(planner.case.tick_ms);
+    let lost_ms = ready_ms + burst_ms;
+    let horizon_ms = burst_ms + to_millis(planner.settings.scaled_fault_length());
+    let phases = Phases { writes_ms: ready_ms..lost_ms, horizon_ms, visits: VISITS_AFTER_LOSS };
+    let end_ms = phases.end_ms(planner);
+
+    lose_hosts(planner.case, hosts, lost_ms..end_ms);
+    let lost_node = planner.placement.nodes.iter().find(|(node, _)| hosts.contains(node));
+    let count = 2 * link_count(planner) as u64;
+    for number in 0..count {
+        let mut delete = Write { at_ms: ready_ms + number * burst_ms / count, ..choose_write(planner, &phases) };
+        if let Some((node, region)) = lost_node {
+            delete = Write { node: node.clone(), region: *region, ..delete };
+        }
+        add_takedown(planner, &phases, delete, hosts);
+    }
+    end_ms
+}
+
+impl Phases {
+    fn end_ms(&self, planner: &Planner<'_>) -> u64 {
+        self.writes_ms.end + self.horizon_ms + planner.case.deadline_ms
+    }
+}
+
+fn link_count(planner: &Planner<'_>) -> usize {
+    if planner.case.settings().has_expensive_runs { REAL_PROGRAM_LINKS } else { LINKS }
+}
+
+fn add_links(planner: &mut Planner<'_>, phases: &Phases) {
+    for number in 0..link_count(planner) {
+        add_creator(planner, phases, number);
+        if planner.case.system.offers.contains(&Offer::Delete) {
+            let delete = choose_write(planner, phases);
+            add_takedown(planner, phases, delete, &[]);
+        }
+    }
+}
+
+fn choose_write(planner: &mut Planner<'_>, phases: &Phases) -> Write {
     let at_ms = planner.rng.random_range(phases.writes_ms.clone());
     let client_region = planner.random_region();
     let node = planner.route(at_ms, client_region);
     let region = planner.placement.region_of(&node).expect("every node has a region");
-    (at_ms, node, region)
+    Write { at_ms, node, region }
 }
 
 /// Creates a link, and opens it at once through the load balancer.
 fn add_creator(planner: &mut Planner<'_>, phases: &Phases, number: usize) {
-    let (at_ms, node, region) = choose_write(planner, phases);
+    let Write { at_ms, node, region } = choose_write(planner, phases);
     let url = format!("https://example.com/new/{number}");
     let code = short_code(&url);
     let reader = planner.route(at_ms, region);
@@ -95,9 +148,9 @@ fn add_creator(planner: &mut Planner<'_>, phases: &Phases, number: usize) {
     planner.add_session(region, script);
 }
 
-/// Deletes a link, and keeps opening it at some of the nodes that clients use.
-fn add_takedown(planner: &mut Planner<'_>, phases: &Phases) {
-    let (deleted_ms, node, region) = choose_write(planner, phases);
+/// Deletes a link, and keeps opening it at some of the nodes that clients use, except for `lost_hosts`.
+fn add_takedown(planner: &mut Planner<'_>, phases: &Phases, delete: Write, lost_hosts: &[String]) {
+    let Write { at_ms: deleted_ms, node, region } = delete;
     let key = planner.new_key();
     let visit = planner.read(key);
     let delete = PlannedOp { at_ms: deleted_ms, node, op: Op::on(visit.key(), "delete", &[]) };
@@ -105,7 +158,8 @@ fn add_takedown(planner: &mut Planner<'_>, phases: &Phases) {
 
     let placement = planner.placement;
     let regions = placement.regions.with_clients().into_iter();
-    let used_nodes: BTreeSet<&String> = regions.flat_map(|region| placement.nearest_nodes(region, |_| true)).collect();
+    let nodes_of = |region| placement.nearest_nodes(region, |node| !lost_hosts.contains(node));
+    let used_nodes: BTreeSet<&String> = regions.flat_map(nodes_of).collect();
     let used_nodes = Vec::from_iter(used_nodes);
     let visited_nodes: Vec<&String> = used_nodes.sample(&mut planner.rng, VISITED_NODES).copied().collect();
 

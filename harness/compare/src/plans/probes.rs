@@ -24,7 +24,7 @@ pub(super) fn plan(planner: Planner<'_>, probe: &Probe) -> Clients {
         Probe::Staleness => plan_staleness(planner),
         Probe::OwnWrites { distant_region, .. } => plan_own_writes(planner, *distant_region),
         Probe::Convergence { minority } => plan_convergence(planner, minority),
-        Probe::Links { minority } => link_probes::plan(planner, minority),
+        Probe::Links { situation, hosts } => link_probes::plan(planner, situation, hosts),
     }
 }
 

@@ -31,8 +31,8 @@ pub enum Probe {
     OwnWrites { distant_region: Option<usize>, adds_jitter: bool },
     /// Measures how long nodes are outdated after these hosts were partitioned from the rest.
     Convergence { minority: Vec<String> },
-    /// Measures whether new links work at once, and how long deleted links do, while these hosts are cut off.
-    Links { minority: Vec<String> },
+    /// Measures whether new links work at once, and how long deleted links do, while the fault of a situation hits these hosts.
+    Links { situation: Situation, hosts: Vec<String> },
 }
 
 impl Scenario {
@@ -108,8 +108,7 @@ impl Scenario {
 
     /// Returns whether the run probes the new and the deleted links of `situation`.
     pub(crate) fn probes_links_in(&self, situation: &Situation) -> bool {
-        let own_situation = if self.hosts().is_empty() { Situation::Healthy } else { Situation::Partition };
-        matches!(self, Scenario::Probe(Probe::Links { .. })) && *situation == own_situation
+        matches!(self, Scenario::Probe(Probe::Links { situation: own, .. }) if own == situation)
     }
 
     pub(crate) fn adds_jitter(&self) -> bool {
@@ -129,7 +128,7 @@ impl Scenario {
     pub(crate) fn hosts(&self) -> &[String] {
         match self {
             Scenario::Situation(_, hosts)
-            | Scenario::Probe(Probe::Convergence { minority: hosts } | Probe::Links { minority: hosts }) => hosts,
+            | Scenario::Probe(Probe::Convergence { minority: hosts } | Probe::Links { hosts, .. }) => hosts,
             _ => &[],
         }
     }

@@ -3,6 +3,7 @@
 //! A long fault outlasts the last request by a timeout, so no request succeeds by waiting for its end.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_core::exhaustive::placements::power_loss;
@@ -131,18 +132,21 @@ fn plan_loss(mut planner: Planner<'_>, hosts: &[String], length_ms: u64) -> Clie
         read_at_survivors(&mut planner, hosts, &keys, reads_per_client, fault_ms.end);
     }
 
-    // The partition also destroys the messages that are on their way out of the hosts.
     let end_ms = fault_ms.end + timeouts * planner.case.deadline_ms;
-    let mut faults = vec![cut_off(planner.case, hosts), power_loss(hosts)];
+    lose_hosts(planner.case, hosts, lost_ms..end_ms);
+    planner.skip_final_reads();
+    planner.finish(end_ms)
+}
+
+/// Takes `hosts` down. A partition first destroys the messages that are on their way out of them.
+pub(super) fn lose_hosts(case: &mut Case, hosts: &[String], period_ms: Range<u64>) {
+    let mut faults = vec![cut_off(case, hosts), power_loss(hosts)];
     faults.retain(|fault| !fault.is_noop());
-    set_faults(planner.case, faults, lost_ms, end_ms - lost_ms);
-    if let [_partition, power_loss] = &mut planner.case.plan.schedule[..] {
+    set_faults(case, faults, period_ms.start, period_ms.end - period_ms.start);
+    if let [_partition, power_loss] = &mut case.plan.schedule[..] {
         power_loss.at_ms += ISOLATED_MS;
         power_loss.lasts_ms -= ISOLATED_MS;
     }
-
-    planner.skip_final_reads();
-    planner.finish(end_ms)
 }
 
 /// Updates a new key at a time until `lost_ms`, and returns the keys.

@@ -89,8 +89,8 @@ fn headline_columns(profile: &Profile) -> Record {
     record.put("runs_failed", profile.failed_runs().hits);
     record.put_counts("writes_acknowledged", "writes_lost", profile.share(LOST_WRITE));
     record.put_counts("reads", "reads_stale", profile.share(STALE_READ));
-    record.put("available_majority", format_number(fraction(profile.side(true, |_| true).ends()[0].total)));
-    record.put("available_minority", format_number(fraction(profile.side(false, |_| true).ends()[0].total)));
+    record.put("available_majority", format_number(fraction(profile.served_on_side(true))));
+    record.put("available_minority", format_number(fraction(profile.served_on_side(false))));
     record.put_optional("downtime_ms", profile.downtimes().last().map(downtime_ms));
     record.put("p50_ms", format_number(latencies.percentile(50).map(to_ms)));
     record.put("p99_ms", format_number(latencies.percentile(99).map(to_ms)));

@@ -8,7 +8,7 @@ use netsplit_campaign::statistics::wilson_interval_of_share;
 use super::{Distribution, Ratio, fraction, student_t, to_f64, to_ms, to_u64};
 
 /// With this many requests, the slowest one exceeds the 99th percentile with a probability of 95%.
-const REQUESTS_FOR_MAXIMUM: usize = 300;
+pub(crate) const REQUESTS_FOR_MAXIMUM: usize = 300;
 
 /// One more sample exceeds the worst of this many with a probability below 5%, whatever their distribution.
 pub(crate) const SAMPLES_FOR_WORST_CASE: usize = 20;
@@ -26,11 +26,14 @@ pub(crate) struct Estimate {
     pub(crate) at_least: f64,
     /// Whether the figure is the worst of too few samples to show the tail of their distribution.
     pub(crate) is_provisional: bool,
+    /// Whether the figure is a share under a fault in which no request had an unwanted result. That meets every limit, because no
+    /// number of runs could close the interval.
+    pub(crate) is_flawless: bool,
 }
 
 impl Estimate {
     pub(crate) fn new(value: f64, low: f64, high: f64) -> Estimate {
-        Estimate { value, low, high, at_least: low, is_provisional: false }
+        Estimate { value, low, high, at_least: low, is_provisional: false, is_flawless: false }
     }
 
     pub(crate) fn exact(value: f64) -> Estimate {
@@ -73,6 +76,7 @@ impl Estimate {
             high: pick(self.high, other.high),
             at_least: pick(self.at_least, other.at_least),
             is_provisional: self.is_provisional || other.is_provisional,
+            is_flawless: self.is_flawless && other.is_flawless,
         }
     }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use netsplit_campaign::statistics::wilson_interval_of_share;
 
-pub(crate) use estimate::{Estimate, MAX_SAMPLES, SAMPLES_FOR_WORST_CASE};
+pub(crate) use estimate::{Estimate, MAX_SAMPLES, REQUESTS_FOR_MAXIMUM, SAMPLES_FOR_WORST_CASE};
 pub use ratio::Ratio;
 
 /// Explains the confidence intervals to a reader.

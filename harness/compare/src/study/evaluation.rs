@@ -108,6 +108,7 @@ pub(super) fn evaluate_aliases(card: &Scorecard) -> Option<RequirementResult> {
 
 fn status_of(figure: &Figure, estimate: Estimate, limit: f64) -> Status {
     let (is_met, is_missed) = match figure.unit {
+        _ if estimate.is_flawless => (true, false),
         Unit::Availability => (estimate.low >= limit, estimate.high < limit),
         Unit::Anomalies | Unit::Share if limit <= 0.0 => (estimate.value <= 0.0, estimate.value > 0.0),
         _ => (estimate.high <= limit, estimate.at_least > limit),

@@ -71,7 +71,7 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
 pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<RequirementResult> {
     let mut finding = evaluate_limit(card, limit)?;
     if *limit.figure == TAKEDOWN {
-        return Some(with_exceeded_limit(finding, card, limit, &[Situation::Partition]));
+        return Some(with_exceeded_limit(finding, card, limit, &[Situation::NodeLoss, Situation::Partition]));
     }
     if ![RPO, LOST_WRITES].contains(limit.figure) {
         return Some(with_exceeded_limit(finding, card, limit, required));
@@ -135,7 +135,7 @@ fn with_exceeded_limit(
     } else {
         finding.exceeded_in = Some(situation.clone());
     }
-    let is_unbounded = *figure == TAKEDOWN && estimate.value.is_infinite();
+    let is_unbounded = *figure == TAKEDOWN && estimate.value.is_infinite() && *situation == Situation::Partition;
     let value = if is_unbounded { "unbounded".to_owned() } else { format_estimate(figure, estimate) };
     finding.evidence = format!("{}, but {value} {during}", finding.evidence);
     finding

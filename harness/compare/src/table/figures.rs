@@ -149,8 +149,8 @@ pub(crate) const WRITES_SERVED: Figure = availability("writes_served", Scope::Cl
 pub(crate) const STALE_AGE: Figure = figure("stale_age", Unit::Time, Scope::System, Source::Faults);
 pub(crate) const CATCH_UP: Figure = figure("catch_up", Unit::Time, Scope::System, Source::Faults);
 
-/// The figures of a situation. Only an operation has [`CATCH_UP`], and only a healthy cluster and a partition have the figures
-/// about links.
+/// The figures of a situation. Only an operation has [`CATCH_UP`], and the figures about links need a probe
+/// in the situation.
 pub(crate) const SITUATION_FIGURES: &[Figure] = &[
     READS_SERVED,
     WRITES_SERVED,

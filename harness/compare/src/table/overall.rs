@@ -152,6 +152,12 @@ impl Profile {
         })
     }
 
+    /// Returns the successful requests on one side of each seed's worst partition.
+    pub fn served_on_side(&self, is_majority: bool) -> Ratio {
+        let [worst, _] = self.side(is_majority, |_| true).ends();
+        worst.total
+    }
+
     /// Reads and updates count by their shares of a study's workload.
     fn side_estimate(&self, is_majority: bool) -> Option<Estimate> {
         let estimate = |kinds| self.side(is_majority, kinds).estimate();

@@ -2,7 +2,6 @@
 //! cannot look at different runs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use netsplit_core::judge::claims::actual_claims;
 use netsplit_core::settings::{Setting, VariantSettings};
@@ -19,7 +18,7 @@ use crate::inputs::Situation;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::Observed;
 use crate::metrics::observation::Observation;
-use crate::statistics::{Estimate, to_ms};
+use crate::statistics::Estimate;
 
 /// The absence of an anomaly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,8 +112,6 @@ pub struct Scorecard {
     pub(crate) defaults: Defaults,
     /// The most that rounding to whole milliseconds has added to a latency.
     pub(crate) rounding_ms: f64,
-    /// The lifetime of a cache, and a loss of hosts that made it miss an invalidation.
-    pub(crate) missed_invalidation: Option<(Duration, Situation)>,
     /// Whether a study has skipped runs that its decision did not need.
     pub(crate) has_skipped_runs: bool,
     /// Whether those include the search or runs with faults, so that anomalies may have gone unseen.
@@ -177,7 +174,6 @@ impl Scorecard {
             region_stop: stop(Situation::RegionLoss, &region_name),
             pair_stop: stop(Situation::TwoNodeLoss, &|run| format!("the pair {}", run.run.scenario.hosts().join("+"))),
             rounding_ms: profile.rounding_ms(),
-            missed_invalidation: profile.missed_invalidation(),
             has_skipped_runs: profile.has_skipped_runs(),
             has_skipped_faults: profile.has_skipped_search
                 || profile.skipped_runs.iter().any(|run| run.scenario.situation().is_some()),
@@ -254,18 +250,6 @@ impl Profile {
     /// Returns the name of a host for a reader.
     pub(super) fn host_name(&self, host: &str) -> String {
         if host == REDIS_HOST && !self.compared_system.is_real() { "Redis" } else { host }.to_owned()
-    }
-
-    /// Returns the lifetime of a cache and a loss of hosts after which it was still stale, although Redis was up.
-    fn missed_invalidation(&self) -> Option<(Duration, Situation)> {
-        let lifetime = self.compared_system.variant()?.cache_lifetime;
-        let is_example = |Observation { run, figures, .. }: &&Observation| {
-            let is_stale =
-                figures.stale_age.is_some_and(|age| age.value.is_infinite() && age.at_least <= to_ms(lifetime));
-            is_stale && run.scenario.is_loss() && run.scenario.hosts().iter().all(|host| host != REDIS_HOST)
-        };
-        let situation = self.observations.iter().find(is_example)?.run.scenario.situation()?;
-        Some((lifetime, situation.clone()))
     }
 
     /// Returns whether the system is a link shortener without `feature`. `[links]` does not say whether clicks are

@@ -58,8 +58,10 @@ impl Cause {
             _ if !timeline.is_disturbed => Cause::NoFault,
             // A region can consist of one host.
             scenario if scenario.belongs_to(&Situation::NodeLoss) => Cause::HostLoss,
-            Scenario::Situation(situation, _) => Cause::of_situation(situation),
-            Scenario::Probe(Probe::Convergence { .. } | Probe::Links { .. }) => Cause::Partition,
+            Scenario::Situation(situation, _) | Scenario::Probe(Probe::Links { situation, .. }) => {
+                Cause::of_situation(situation)
+            }
+            Scenario::Probe(Probe::Convergence { .. }) => Cause::Partition,
             scenario => Cause::of_fault(scenario.nemesis()),
         }
     }

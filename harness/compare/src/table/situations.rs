@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_runtime::node::REDIS_HOST;
+
 use super::figures::{
     CATCH_UP, DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, MISSED_NEW_LINKS, READ_P50, READ_P99, READS_SERVED, RPO,
     SITUATION_FIGURES, STALE_AGE, STALE_READS, Scope, Source, TAKEDOWN, WRITE_P50, WRITE_P99, WRITES_SERVED,
@@ -14,7 +16,7 @@ use crate::metrics::anomaly::{LOST_WRITE, STALE_READ};
 use crate::metrics::observation::Observation;
 use crate::metrics::stream::Stream;
 use crate::metrics::streams::{RequestKind, StreamId};
-use crate::statistics::{Distribution, Estimate, Ratio, fraction, to_f64, to_ms, to_u64};
+use crate::statistics::{Distribution, Estimate, REQUESTS_FOR_MAXIMUM, Ratio, fraction, to_f64, to_ms, to_u64};
 
 /// Sums of weights are exact to one part in this many.
 const PRECISION: f64 = 1e9;
@@ -38,6 +40,8 @@ pub(crate) struct SituationRow {
     pub(crate) lost_claims: u64,
     /// The host that a nemesis hit in its worst run, if that is no node but a server such as Redis.
     pub(crate) worst_supporting_host: Option<String>,
+    /// The lifetime of a cache that missed an invalidation, if that explains every age that outlasted its run.
+    pub(crate) cache_lifetime: Option<Duration>,
     /// The number of seeds that had every placement.
     pub(crate) seeds: usize,
     /// The number of seeds that measured a pause, including those that only repeated a failover.
@@ -194,6 +198,7 @@ impl<'a> Runs<'a> {
             lost_writes: self.most_lost_writes(),
             lost_claims,
             worst_supporting_host: self.worst_supporting_host(),
+            cache_lifetime: self.limiting_cache_lifetime(),
             seeds: by_seed(self.iter().filter(|run| !run.run.is_failover), |_| Some(())).count(),
             pause_samples: by_seed(self.iter(), |run| run.figures.pause).count(),
             situation: self.situation,
@@ -226,6 +231,19 @@ impl<'a> Runs<'a> {
 
     fn link_probes(&self) -> impl Iterator<Item = &'a Observation> {
         self.profile.observations.iter().filter(|run| run.run.scenario.probes_links_in(&self.situation))
+    }
+
+    /// An entry expires only if its node can reach Redis, and a lost write never becomes fresh.
+    fn limiting_cache_lifetime(&self) -> Option<Duration> {
+        let lifetime = self.profile.compared_system.cache_lifetime();
+        let is_explained = |Observation { run, figures, .. }: &Observation| {
+            let has_redis = run.scenario.hosts().iter().all(|host| host != REDIS_HOST);
+            let mut ages = [figures.stale_age, figures.takedown].into_iter().flatten();
+            ages.all(|age| age.value.is_finite() || has_redis && age.at_least <= to_ms(lifetime))
+        };
+        let is_intact = self.situation.is_loss_of_hosts() && self.most_lost_writes() == 0;
+        (is_intact && !lifetime.is_zero() && self.iter().chain(self.link_probes()).all(is_explained))
+            .then_some(lifetime)
     }
 
     fn most_lost_writes(&self) -> u64 {
@@ -300,19 +318,21 @@ impl<'a> Runs<'a> {
             return Some(self.profile.unless_ruled_out(share));
         }
         let share = self.highest(|run| Estimate::share(std::iter::once(run.figures.shares.stale_reads)))?;
-        self.unless_only_searched(Some(if share.value > 0.0 { share } else { Estimate::exact(0.0) }))
+        self.unless_only_searched(Some(Estimate { is_flawless: share.value <= 0.0, ..share }))
     }
 
-    /// One run has too few writes for a share, so the runs are pooled. If no probe lost a write either, the zero is exact.
+    /// One run has too few writes for a share, so the runs are pooled.
     fn lost_share(&self) -> Option<Estimate> {
         let runs = || self.iter().filter(|run| run.figures.loss.is_some_and(|loss| !loss.is_unreadable()));
         if runs().next().is_none() && !self.is_searched() {
             return None;
         }
-        if self.most_lost_writes() == 0 {
-            return Some(Estimate::exact(0.0));
+        let shares = runs().map(|run| run.figures.shares.lost_writes);
+        if self.most_lost_writes() > 0 {
+            return Estimate::share(with_example(shares, true));
         }
-        Estimate::share(with_example(runs().map(|run| run.figures.shares.lost_writes), true))
+        let high = Estimate::share(shares).map_or(1.0, |share| share.high);
+        Some(Estimate { is_flawless: true, ..Estimate::new(0.0, 0.0, high) })
     }
 
     /// Returns the mean over the seeds of each seed's worst share.
@@ -322,14 +342,14 @@ impl<'a> Runs<'a> {
         let worst_runs: Vec<_> = seeds.filter_map(|runs| runs.into_iter().min_by(|a, b| a.0.total_cmp(&b.0))).collect();
         let mean = round_share(Estimate::mean(worst_runs.iter().map(|(share, _)| *share))?.value);
 
-        // If each group of clients always has either all or none of its requests served, chance has no part.
+        // If a long fault leaves each group of clients with either all or none of its requests served, chance has no part.
         let is_selected = |id: &StreamId| kinds(id.kind) && is_in(id, region);
         let is_all_or_nothing = |(share, run): &(f64, &Observation)| {
             let mut streams = run.figures.streams.iter().filter(|(id, _)| is_selected(id));
             (share - mean).abs() < 1.0 / PRECISION
                 && streams.all(|(_, Stream { served, .. })| served.hits == 0 || served.hits == served.all)
         };
-        if worst_runs.iter().all(is_all_or_nothing) {
+        if worst_runs.iter().all(|worst| worst.1.run.scenario.has_long_fault() && is_all_or_nothing(worst)) {
             return Some(Estimate::exact(mean));
         }
 
@@ -338,7 +358,7 @@ impl<'a> Runs<'a> {
             Ratio { hits: to_u64(share * to_f64(all)), all }
         };
         let Estimate { low, high, .. } = Estimate::share(worst_runs.iter().map(to_ratio))?;
-        Some(Estimate::new(mean, low.min(mean), high.max(mean)))
+        Some(Estimate { is_flawless: mean >= 1.0, ..Estimate::new(mean, low.min(mean), high.max(mean)) })
     }
 
     /// Estimates a percentile for the clients that are not cut off.
@@ -371,7 +391,10 @@ fn estimate_quantile(streams: &[(f64, &Stream)], quantile: f64) -> Option<Estima
     let count: u64 = streams.iter().map(|(_, stream)| stream.served.all).sum();
     let margin = 1.96 * (quantile * (1.0 - quantile) / to_f64(count)).sqrt();
     let at = |quantile: f64| weighted_quantile(streams, quantile.clamp(0.0, 1.0)).map(to_ms);
-    Some(Estimate::new(at(quantile)?, at(quantile - margin)?, at(quantile + margin)?))
+
+    let has_upper_bound = quantile + margin < 1.0 || count >= REQUESTS_FOR_MAXIMUM as u64;
+    let high = if has_upper_bound { at(quantile + margin)? } else { f64::INFINITY };
+    Some(Estimate::new(at(quantile)?, at(quantile - margin)?, high))
 }
 
 /// Returns a quantile of the latencies of streams whose weights add up to 1. A failed request takes forever.

@@ -13,6 +13,7 @@ use crate::table::Scorecard;
 use crate::table::figures::{DUPLICATE_ALIASES, Figure, LOST_WRITES, MISSED_NEW_LINKS, RPO, STALE_AGE, TAKEDOWN};
 use crate::table::scorecard::{Guarantee, Property, SHORTENER};
 use crate::table::sightings::{Cause, Sightings};
+use crate::table::situations::SituationRow;
 
 const UNBOUNDED: &str = "unbounded in a partition";
 
@@ -139,18 +140,20 @@ pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
     let Some((situation, age)) = oldest_read(card) else { return anomaly(causes) };
     let without_faults =
         card.during(&Situation::Healthy).and_then(|row| row.estimate(&STALE_AGE, None)).filter(|age| age.value > 0.0);
-    let missed_invalidation = describe_missed_invalidation(card);
     let worst = match situation {
         Situation::Healthy => return anomaly(format_age(age)),
-        Situation::Partition if age.value.is_infinite() => Some(UNBOUNDED.to_owned()),
-        _ if situation.is_loss_of_hosts() && missed_invalidation.is_some() => None,
-        _ if without_faults.is_some() => Some(format!("{} {}", format_age(age), during(card, situation))),
-        _ => Some(format_age(age)),
+        Situation::Partition if age.value.is_infinite() => UNBOUNDED.to_owned(),
+        _ if without_faults.is_some() => format!("{} {}", format_age(age), during(card, situation)),
+        _ => format_age(age),
     };
 
     // An age says more than the fact that reads are stale without faults.
-    let parts = [Some(without_faults.map_or(causes, format_time)), missed_invalidation, worst];
-    anomaly(parts.into_iter().flatten().collect::<Vec<_>>().join("; "))
+    let mut parts = vec![without_faults.map_or(causes, format_time)];
+    parts.extend(card.situations.iter().find_map(|row| describe_expiry(card, row, &STALE_AGE)));
+    parts.extend(
+        card.during(situation).and_then(|row| describe_expiry(card, row, &STALE_AGE)).is_none().then_some(worst),
+    );
+    anomaly(parts.join("; "))
 }
 
 pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
@@ -215,11 +218,14 @@ pub(crate) fn takedown(card: &Scorecard) -> TableCell {
     let describe_partition = |time: Estimate| {
         if time.value.is_infinite() { UNBOUNDED.to_owned() } else { format!("{} in a partition", format_time(time)) }
     };
-    let parts: Vec<String> =
-        [without_faults.map(format_time), describe_missed_invalidation(card), partitioned.map(describe_partition)]
-            .into_iter()
-            .flatten()
-            .collect();
+    let after_loss = card.during(&Situation::NodeLoss).and_then(|row| {
+        let time =
+            row.estimate(&TAKEDOWN, None).filter(|time| time.value > without_faults.map_or(0.0, |time| time.value))?;
+        let measured = || format!("{} {}", format_time(time), during(card, &row.situation));
+        Some(describe_expiry(card, row, &TAKEDOWN).unwrap_or_else(measured))
+    });
+    let parts = [without_faults.map(format_time), after_loss, partitioned.map(describe_partition)];
+    let parts: Vec<String> = parts.into_iter().flatten().collect();
 
     match parts[..] {
         _ if card.missing_features.contains(&Offer::Delete) => weakness("no deletion"),
@@ -238,10 +244,10 @@ fn format_time(time: Estimate) -> String {
     }
 }
 
-/// Describes how long a cache serves a link whose change it has missed. One message invalidates after an update and a delete.
-fn describe_missed_invalidation(card: &Scorecard) -> Option<String> {
-    let (lifetime, situation) = card.missed_invalidation.as_ref()?;
-    Some(format!("up to the TTL of {} {}", humantime::format_duration(*lifetime), during(card, situation)))
+/// Describes an age that outlasted the runs of a situation, if a cache's lifetime ends it.
+fn describe_expiry(card: &Scorecard, row: &SituationRow, age: &Figure) -> Option<String> {
+    let lifetime = row.cache_lifetime.filter(|_| row.value(age).is_some_and(f64::is_infinite))?;
+    Some(format!("up to the TTL of {} {}", humantime::format_duration(lifetime), during(card, &row.situation)))
 }
 
 pub(crate) fn describe_untested(faults: &[Cause]) -> String {

@@ -6,7 +6,7 @@ use netsplit_checker::Operation;
 use netsplit_nemesis::{Fault, Target};
 
 use super::{SearchError, placements, with_fault};
-use crate::pause::{longest_pause, served_at};
+use crate::pause::{served_at, wait_of_any_cause};
 use crate::plan::case::Case;
 use crate::plan::{Plan, to_millis};
 use crate::simulate;
@@ -27,7 +27,7 @@ pub(super) struct Pace {
     pub(super) request_ms: u64,
     /// The time between two moments at which writes start before the fault.
     pub(super) step_ms: u64,
-    /// The longest pause that ended while a host was still down.
+    /// The longest wait that ended while a host was still down.
     pub(super) failover_ms: u64,
 }
 
@@ -82,9 +82,9 @@ impl Pace {
         }
 
         // A service that stays down has no failover to wait for.
-        let pause_ms = to_millis(longest_pause(operations, &outage));
-        if pause_ms + case.deadline_ms < step.lasts_ms {
-            self.failover_ms = self.failover_ms.max(pause_ms);
+        let wait_ms = to_millis(wait_of_any_cause(operations, &outage));
+        if wait_ms + case.deadline_ms < step.lasts_ms {
+            self.failover_ms = self.failover_ms.max(wait_ms);
         }
     }
 }

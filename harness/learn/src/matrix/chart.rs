@@ -73,8 +73,8 @@ fn render_chart_pair(results: &[&MatrixRow]) -> Html {
     html! {
         @if !availability_rows.is_empty() {
             (render_chart(PARTITION_CHART_TITLE, &["0%", "25%", "50%", "75%", "100%"], &availability_rows, &html! {
-                "Successful requests on the majority side (filled dot) and the minority side (hollow dot) of random "
-                "partitions. A system with a Redis server can serve whichever side has that server. "
+                "Successful requests on the majority side (filled dot) and the minority side (hollow dot), each in "
+                "its worst long partition. A system with a Redis server serves only the side that has that server. "
                 "Systems are grouped by the strongest consistency model that held in all their runs. By "
                 "the CAP theorem, no system can be both linearizable and available on both sides."
             }))

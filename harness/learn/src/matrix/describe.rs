@@ -12,7 +12,6 @@ use netsplit_runtime::system::Level;
 use super::design_table::{Designs, FOOTNOTE};
 use super::literature::check_expectations;
 use super::measure::Ratio;
-use super::partition_sides;
 use super::row::MatrixRow;
 use super::stored::to_table;
 use crate::matrix::service_stats::SuccessRate;
@@ -80,13 +79,15 @@ pub(crate) const DETAILED_COLUMNS: &[Column<MatrixRow>] = &[
     },
     Column {
         name: "Majority side",
-        about: partition_sides::MAJORITY_DEFINITION,
+        about: "For the nemesis `partition`, the figure of `netsplit compare`: the share of requests that succeeded in the \
+                second half of a long partition, at the nodes that could reach a majority. Each seed counts with its worst \
+                placement.",
         text: |row| format_share(row.service.majority),
         key: Some(|row| row.service.majority.map(|rate| rate.fraction)),
     },
     Column {
         name: "Minority side",
-        about: partition_sides::MINORITY_DEFINITION,
+        about: "The same share at the other nodes.",
         text: |row| format_share(row.service.minority),
         key: Some(|row| row.service.minority.map(|rate| rate.fraction)),
     },

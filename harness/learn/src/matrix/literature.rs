@@ -35,9 +35,8 @@ fn has_only_families(row: &Row<'_>, allowed_families: &[&str]) -> bool {
     nemesis.is_some_and(|nemesis| nemesis.families.iter().all(|family| allowed_families.contains(family)))
 }
 
-/// Returns `true` if the row's only faults are partitions and minority-side availability was measured.
-fn is_partition_only(row: &Row<'_>) -> bool {
-    has_only_families(row, &["partition", "flapping"]) && row.number("available_minority").is_some()
+fn has_partition_sides(row: &Row<'_>) -> bool {
+    row.number("available_minority").is_some()
 }
 
 fn is_linearizable(row: &Row<'_>) -> bool {
@@ -101,7 +100,7 @@ pub const EXPECTATIONS: &[Expectation] = &[
         says: "Raft loses availability on the minority side of a partition",
         source: "Gilbert and Lynch 2002",
         system: "raft",
-        applies_to: is_partition_only,
+        applies_to: has_partition_sides,
         condition: Condition::AllRows(minority_is_less_available),
         note: "",
     },
@@ -109,7 +108,7 @@ pub const EXPECTATIONS: &[Expectation] = &[
         says: "A quorum loses availability on the minority side of a partition",
         source: "Gilbert and Lynch 2002",
         system: "quorum",
-        applies_to: is_partition_only,
+        applies_to: has_partition_sides,
         condition: Condition::AllRows(minority_is_less_available),
         note: "",
     },
@@ -117,7 +116,7 @@ pub const EXPECTATIONS: &[Expectation] = &[
         says: "CRDT replicas stay available on both sides of a partition",
         source: "Shapiro et al. 2011",
         system: "crdt",
-        applies_to: is_partition_only,
+        applies_to: has_partition_sides,
         condition: Condition::AllRows(both_sides_available),
         note: "",
     },

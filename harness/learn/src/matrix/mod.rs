@@ -5,7 +5,7 @@
 //! | [`measure`] | Applies the metrics of [`netsplit_compare::metrics`] to one run. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
-//! | `service_stats`, `partition_sides` | Measure the availability and the latency under one nemesis. |
+//! | `service_stats` | Adds up the availability and the latency under one nemesis. |
 //! | [`row`] | Defines the figures from which the tables and the pages are rendered. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
 //! | [`literature`] | Checks the results against published claims. |
@@ -27,7 +27,6 @@ pub mod measure;
 pub mod messages;
 pub mod model_results;
 pub mod page;
-mod partition_sides;
 pub mod row;
 pub(crate) mod service_stats;
 pub mod stored;
@@ -42,8 +41,11 @@ use std::time::Duration;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
-use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings};
-use netsplit_compare::plans::Run;
+use netsplit_compare::experiment::{Experiment, MeasureError};
+use netsplit_compare::inputs::{ComparedSystem, ComparisonSettings, Situation};
+use netsplit_compare::plans::{Run, Scenario};
+use netsplit_compare::table::Profile;
+use netsplit_nemesis::partition::PARTITION;
 use netsplit_programs::ProgramRegistry;
 use netsplit_programs::config_types::ProgramCluster;
 use netsplit_runtime::system::{Level, System};
@@ -59,6 +61,17 @@ pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];
 
 /// The name of the workload that only adds elements.
 pub const SET_WORKLOAD: &str = "set";
+
+/// The reason why a row could not be measured.
+#[derive(Debug, thiserror::Error)]
+pub enum MatrixError {
+    /// One of the runs that give the verdicts failed.
+    #[error(transparent)]
+    Sweep(#[from] SweepError),
+    /// One of the runs of `netsplit compare` failed.
+    #[error(transparent)]
+    Comparison(MeasureError),
+}
 
 /// The systems, nemeses and seeds that a comparison covers.
 #[derive(Clone)]
@@ -135,12 +148,12 @@ impl Scope {
         first_seed: u64,
         cells: &[Cell],
         jobs: &Jobs<'_>,
-    ) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
+    ) -> Result<Vec<Aggregate>, JobsError<MatrixError>> {
         let systems = self.systems.iter().map(|system| self.compared_system(system));
         let shorteners: Vec<ComparedSystem> = systems.filter(ComparedSystem::is_shortener).collect();
 
         let runs = self.runs(first_seed, cells);
-        let measurements = jobs.try_map(&runs, |params| -> Result<_, SweepError> {
+        let measurements = jobs.try_map(&runs, |params| -> Result<_, MatrixError> {
             let RunParams { cell, seed, .. } = params;
             let trial = params.run(&self.registry)?;
             let Some(shortener) = shorteners.iter().find(|system| system.label == cell.system) else {
@@ -164,7 +177,39 @@ impl Scope {
             }
             aggregates.push(aggregate);
         }
+
+        for aggregate in aggregates.iter_mut().filter(|aggregate| aggregate.nemesis == PARTITION.name) {
+            let profile = self.run_long_partitions(&aggregate.system, first_seed, jobs);
+            let profile = profile.map_err(|error| error.map(MatrixError::Comparison))?;
+            aggregate.service.majority = profile.served_on_side(true);
+            aggregate.service.minority = profile.served_on_side(false);
+        }
         Ok(aggregates)
+    }
+
+    /// Returns the settings with which `netsplit compare` has the cluster and the seeds of the matrix.
+    fn comparison_settings(&self, system: &str) -> ComparisonSettings {
+        let RunSize { nodes, length_ms, latency, .. } = self.size;
+        let has_own_replicas = self.cluster_for(system).is_some_and(|cluster| !cluster.has_command_nodes());
+        ComparisonSettings {
+            seeds: self.seeds,
+            duration: Duration::from_millis(length_ms),
+            nodes: (!has_own_replicas).then_some(nodes),
+            latency,
+            ..ComparisonSettings::default()
+        }
+    }
+
+    fn run_long_partitions(
+        &self,
+        name: &str,
+        first_seed: u64,
+        jobs: &Jobs<'_>,
+    ) -> Result<Profile, JobsError<MeasureError>> {
+        let system = self.systems.iter().find(|system| system.name == name).expect("every cell has a system in scope");
+        let experiment = Experiment::plan(first_seed, self.compared_system(system), &self.comparison_settings(name));
+        let is_partition = |run: &Run| matches!(run.scenario, Scenario::Situation(Situation::Partition, _));
+        experiment.map_err(MeasureError::from)?.filter(is_partition).run(jobs, &|_, _| Ok(()))
     }
 
     /// Measures a link shortener in the run that `netsplit compare` performs under `nemesis`. The runs that give the
@@ -175,16 +220,7 @@ impl Scope {
         nemesis: &str,
         seed: u64,
     ) -> Result<ServiceStats, SweepError> {
-        let RunSize { nodes, length_ms, latency, .. } = self.size;
-        let duration = Duration::from_millis(length_ms);
-        let settings = ComparisonSettings {
-            seeds: self.seeds,
-            duration,
-            nodes: Some(nodes),
-            latency,
-            ..ComparisonSettings::default()
-        };
-
+        let settings = self.comparison_settings(&shortener.label);
         let case = Run::under_first_nemesis(nemesis, RETARGET.name, seed).plan(shortener, &settings)?;
         Ok(ServiceStats::from_run(&case, &simulate::run(&case)?))
     }

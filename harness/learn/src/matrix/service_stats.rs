@@ -8,7 +8,6 @@ use netsplit_compare::metrics::streams::after_warm_up;
 use netsplit_compare::metrics::totals::Totals;
 use netsplit_compare::statistics::{Ratio, fraction, percentile};
 
-use super::partition_sides::{Availability, by_side};
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
@@ -17,9 +16,9 @@ use crate::recording::Recording;
 pub struct ServiceStats {
     /// The successful requests, out of all requests.
     pub answered: Ratio,
-    /// The success ratio of requests sent during a partition to a node that could reach a majority.
+    /// The successful requests at the majority in the long partitions of `netsplit compare`. Only the nemesis `partition` has them.
     pub majority: Ratio,
-    /// The success ratio of requests sent during a partition to a node that could not reach a majority.
+    /// The same at the other nodes.
     pub minority: Ratio,
     /// The latencies of the successful requests, except for those that count a click or claim an alias.
     pub latencies: Vec<Duration>,
@@ -31,19 +30,16 @@ impl ServiceStats {
     /// Measures a recorded run.
     pub fn from_run(case: &Case, recording: &Recording) -> ServiceStats {
         let operations = recording.history.operations().unwrap_or_default();
-        let Availability { majority, minority } = by_side(case, recording, &operations);
         let period = after_warm_up(case);
         let sent_messages = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
         let messages = sent_messages.filter(|message| period.contains(&message.time())).count();
         let Totals { served, latencies, .. } = Totals::new(case, recording, &operations);
-        ServiceStats { answered: served, majority, minority, latencies, messages: messages as u64 }
+        ServiceStats { answered: served, latencies, messages: messages as u64, ..ServiceStats::default() }
     }
 
     /// Adds the figures of another run, and sorts the latencies.
     pub fn merge(&mut self, other: ServiceStats) {
         self.answered.add(other.answered);
-        self.majority.add(other.majority);
-        self.minority.add(other.minority);
         self.messages += other.messages;
         self.latencies.extend(other.latencies);
         self.latencies.sort_unstable();

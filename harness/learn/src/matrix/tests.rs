@@ -48,11 +48,10 @@ fn shorteners_with_different_register_workloads_are_timed_with_the_same_requests
     assert_eq!(redis.service.latencies.len(), quorum.service.latencies.len());
 }
 
-#[test]
-fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
-    let row = measure_system("redis", "crash", 2);
+/// Returns `compare.csv` for some of the runs with two seeds and the nemesis `crash`.
+fn compare(system: &str, is_wanted: fn(&Run) -> bool) -> Table {
     let registry = Registry::builtin();
-    let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
+    let system = ComparedSystem { label: system.into(), system: registry.system(system).unwrap(), registry };
     let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
     let settings = ComparisonSettings {
         nemeses,
@@ -61,11 +60,26 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
         latency: RunSize::default().latency,
         ..ComparisonSettings::default()
     };
-    let has_random_faults = |run: &Run| matches!(run.scenario, Scenario::Situation(Situation::Nemesis(_), _));
-    let experiment = Experiment::plan(0, system, &settings).unwrap().filter(has_random_faults);
-    let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    let experiment = Experiment::plan(0, system, &settings).unwrap().filter(is_wanted);
+    results_table(&[experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap()])
+}
 
-    let table = results_table(&[profile]);
+#[test]
+fn the_sides_of_a_partition_are_those_that_compare_shows() {
+    let matrix = stored::to_table(&[MatrixRow::from(&measure_system("quorum", "partition", 2))]);
+    let comparison = compare("quorum", |run| matches!(run.scenario, Scenario::Situation(Situation::Partition, _)));
+    let cells =
+        |table: &Table, columns: [&str; 3]| columns.map(|name| table.rows().next().unwrap().text(name).to_owned());
+
+    let sides = cells(&matrix, ["available_majority", "available_minority", "requests_majority"]);
+    assert_eq!(sides, cells(&comparison, ["available_majority", "available_minority", "majority_worst_requests"]));
+    assert_eq!(sides[..2], ["1.0000", "0.0000"]);
+}
+
+#[test]
+fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
+    let row = measure_system("redis", "crash", 2);
+    let table = compare("redis", |run| matches!(run.scenario, Scenario::Situation(Situation::Nemesis(_), _)));
     let cell = |column| table.rows().next().unwrap().text(column).to_owned();
     let Ratio { hits, all } = row.service.answered;
     assert_eq!(

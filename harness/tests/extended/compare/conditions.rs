@@ -17,6 +17,26 @@ fn a_write_that_only_a_cache_has_missed_is_stale_and_not_lost() {
 }
 
 #[test]
+fn a_takedown_after_a_host_loss_is_measured_with_deletes_and_only_exact_figures_have_no_interval() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "compare redis-cache:ttl=1h --nodes 3 --nemeses none --seeds 0..1 --out .";
+    run_expecting_exit(0, netsplit().args(arguments.split(' ')).current_dir(&dir));
+    let metrics = oracle::read_rows(&dir.path().join("metrics.csv"));
+    let interval = |metric: &str| {
+        let row = metrics.iter().find(|row| row["metric"] == metric).unwrap();
+        ["value", "low", "high"].map(|column| row[column].parse::<f64>().unwrap())
+    };
+
+    let [takedown, seen_ms, _] = interval("during.node-loss.takedown");
+    assert!(takedown.is_infinite() && seen_ms > 3000.0, "{takedown} {seen_ms}");
+
+    for figure in ["healthy.reads_served", "healthy.lost_writes", "rolling-deploy.stale_reads", "node-loss.read_p99"] {
+        let [_, low, high] = interval(&format!("during.{figure}"));
+        assert!(low < high, "{figure}: {low}");
+    }
+}
+
+#[test]
 fn a_guarantee_has_all_of_its_conditions() {
     let screen = screen_of("quorum:versions=timestamp:fsync=periodic --nodes 3 --nemeses none --seeds 0..1");
     let guarantee = screen.iter().find(|((_, label), _)| label == "Guarantee").unwrap().1;

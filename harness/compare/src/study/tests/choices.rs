@@ -19,6 +19,7 @@ use crate::table::situations::SituationRow;
 
 pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> SituationRow {
     SituationRow {
+        cache_lifetime: None,
         has_own_row: false,
         situation,
         index: 0,
