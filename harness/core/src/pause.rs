@@ -41,7 +41,7 @@ impl Outages {
     }
 
     /// Also lists the periods in which a fault hits a node that is up, or cuts it off from the majority.
-    fn with_impaired_nodes(case: &Case, recording: &Recording) -> Outages {
+    pub fn with_impaired_nodes(case: &Case, recording: &Recording) -> Outages {
         let nodes = case.client_facing_nodes();
         Outages::by_rule(case, recording, Duration::ZERO, |fault, hosts, node| {
             let is_reached = |peer: &&String| !fault.blocks(hosts, node, peer) && !fault.blocks(hosts, peer, node);

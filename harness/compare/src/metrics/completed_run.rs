@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_workloads::counter::COUNTER;
 
 use crate::inputs::ComparisonSettings;
 use crate::inputs::regions::Placement;
@@ -35,6 +36,11 @@ impl CompletedRun<'_> {
     pub(super) fn load_period(&self) -> Range<Duration> {
         let start = self.fault_period().start;
         start..start + self.run.fault_length(self.settings)
+    }
+
+    /// Returns whether the reads return counts of clicks. A count that lags says nothing about the freshness of its link.
+    pub(super) fn reads_click_counts(&self) -> bool {
+        self.trial.case.workload.name == COUNTER.name
     }
 
     pub(super) fn is_probe(&self, request: &Operation<'_>) -> bool {

@@ -116,6 +116,9 @@ impl Observation {
 
         let assessment = judged_run.assess_anomalies(results);
         observation.anomalies = anomaly::find_all(trial, &assessment);
+        if completed_run.reads_click_counts() {
+            observation.anomalies.retain(|anomaly| anomaly.name != STALE_READ || anomaly.refutes_claim());
+        }
 
         // The guarantee of such a design already says that it needs its clocks.
         let is_placement = matches!(run.scenario, Scenario::Placement(_));
@@ -179,6 +182,7 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
         Scenario::Probe(Probe::OwnWrites { .. }) => {
             figures.missed_own_writes = staleness::missed_own_writes(operations, |_, read| freshness.is_anomaly(read));
         }
+        Scenario::Placement(_) if completed_run.reads_click_counts() => {}
         // A client of a study would not have gone to another region.
         Scenario::Placement(_) => {
             figures.missed_own_writes = staleness::missed_own_writes(operations, |write, read| {
@@ -190,9 +194,10 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
                 convergence::measure(operations, completed_run.fault_period().end, placement.nodes.len());
         }
         Scenario::Probe(Probe::Links { .. }) => {
-            // A partition ends with the main phase.
+            // The links of the setup are not new, and a partition ends with the main phase.
+            let main_phase = completed_run.main_phase();
             let mut operations = operations.clone();
-            operations.retain(|request| served_at(request).is_none_or(|time| time < completed_run.main_phase().end));
+            operations.retain(|request| served_at(request).is_none_or(|time| main_phase.contains(&time)));
             figures.missed_new_links = links::missed_new_links(&operations);
             figures.takedown = links::takedown(&operations);
         }

@@ -42,6 +42,8 @@ pub(super) struct Attempt {
     /// The time of the response, unless the request failed.
     pub(super) served_at: Option<Duration>,
     pub(super) opens_connection: bool,
+    /// Whether a passing fault impaired the node. A series of such requests shows no pause of the other nodes.
+    pub(super) is_at_impaired_node: bool,
 }
 
 impl Attempt {
@@ -150,7 +152,7 @@ fn downtime(attempts: &[Attempt], window: &Window) -> Option<Downtime> {
 
 fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
     let to_request = |&Attempt { sent_at, served_at, .. }| pause::Request { sent_at, served_at };
-    let requests: Vec<_> = attempts.iter().map(to_request).collect();
+    let requests: Vec<_> = attempts.iter().filter(|attempt| !attempt.is_at_impaired_node).map(to_request).collect();
     pause::measure(&requests, &window.period, &window.measured(), window.interval)
 }
 
@@ -162,6 +164,7 @@ mod tests {
     /// latency, or to `None` if it fails.
     fn measure(is_long_fault: bool, latency_ms: fn(u64) -> Option<u64>) -> Stream {
         let to_attempt = |ms| Attempt {
+            is_at_impaired_node: false,
             sent_at: Duration::from_millis(ms),
             served_at: latency_ms(ms).map(|latency_ms| Duration::from_millis(ms + latency_ms)),
             opens_connection: false,

@@ -127,6 +127,7 @@ pub(super) fn window(completed_run: &CompletedRun<'_>) -> Option<Window> {
 pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], window: &Window) -> Streams {
     let CompletedRun { trial, placement, clients, .. } = *completed_run;
     let outages = Outages::new(&trial.case, &trial.recording, placement.regions.failover_delay);
+    let impairments = Outages::with_impaired_nodes(&trial.case, &trial.recording);
     let main_phase = completed_run.main_phase();
     let healed_at = if window.is_long_fault { completed_run.fault_period().end } else { Duration::MAX };
 
@@ -146,7 +147,8 @@ pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<
         let id = StreamId { region, is_cut_off: is_cut_off(completed_run, region, node), kind };
         let is_useless = request.f() == "read" && missed_existing_link(request, &trial.case.setup);
         let served_at = served_at.filter(|time| *time < healed_at && !is_useless);
-        attempts.entry(id).or_default().push(Attempt { sent_at, served_at, opens_connection });
+        let is_at_impaired_node = !window.is_long_fault && impairments.divert(request);
+        attempts.entry(id).or_default().push(Attempt { sent_at, served_at, opens_connection, is_at_impaired_node });
     }
 
     attempts.iter().map(|(id, attempts)| (*id, Stream::new(attempts, window))).collect()

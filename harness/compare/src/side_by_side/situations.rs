@@ -11,6 +11,7 @@ use crate::table::figures::{
 use crate::table::situations::SituationRow;
 use crate::wording::cell::TableCell;
 use crate::wording::figure_text::{format_estimate, format_value};
+use crate::wording::operations::OperationLoss;
 use crate::wording::{anomalies, terms};
 
 /// Explains the table to a reader.
@@ -21,12 +22,14 @@ pub(super) const CAPTION: &str = "Each cell shows the worst placement of a host 
 
 /// Returns the whole table, with the figures below each outcome.
 pub(super) fn full_table(cards: &[Scorecard]) -> Summary {
-    to_table(cards, |card, row| TableCell { evidence: details(row), ..outcome(card, row) })
+    to_table(cards, |card, row| TableCell { evidence: details(card, row), ..outcome(card, row) })
 }
 
 /// Returns the whole table for a terminal.
 pub fn situations(cards: &[Scorecard]) -> Summary {
-    to_table(cards, |card, row| TableCell::plain([vec![outcome(card, row).text], details(row)].concat().join("; ")))
+    to_table(cards, |card, row| {
+        TableCell::plain([vec![outcome(card, row).text], details(card, row)].concat().join("; "))
+    })
 }
 
 fn to_table(cards: &[Scorecard], to_cell: fn(&Scorecard, &SituationRow) -> TableCell) -> Summary {
@@ -75,7 +78,7 @@ pub(super) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
     cell
 }
 
-fn details(row: &SituationRow) -> Vec<String> {
+fn details(card: &Scorecard, row: &SituationRow) -> Vec<String> {
     let mut lines = Vec::new();
     for (name, figures) in
         [("reads", [READS_SERVED, READ_P50, READ_P99]), ("writes", [WRITES_SERVED, WRITE_P50, WRITE_P99])]
@@ -98,6 +101,7 @@ fn details(row: &SituationRow) -> Vec<String> {
     lines.extend(row.estimate(&RPO, None).map(|span| match row.lost_writes {
         _ if span.at_least.is_infinite() => "data unreadable".to_owned(),
         0 if row.lost_claims > 0 => format!("{} lost", format_count(row.lost_claims, "alias claim")),
+        0 if OperationLoss::of(card, row).is_some() => "writes lost as in a host failure".to_owned(),
         0 => "no write lost".to_owned(),
         count if span.high.is_infinite() && count == 1 => "1 write lost".to_owned(),
         count => format!("{} lost, spanning {}", format_count(count, "write"), format_estimate(&RPO, span)),

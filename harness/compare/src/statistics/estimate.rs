@@ -26,7 +26,7 @@ pub(crate) struct Estimate {
     pub(crate) at_least: f64,
     /// Whether the figure is the worst of too few samples to show the tail of their distribution.
     pub(crate) is_provisional: bool,
-    /// Whether the figure is a share under a fault in which no request had an unwanted result. That meets every limit, because no
+    /// Whether the figure describes a situation in which no request had an unwanted result. That meets every limit, because no
     /// number of runs could close the interval.
     pub(crate) is_flawless: bool,
 }

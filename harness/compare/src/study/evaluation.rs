@@ -130,7 +130,8 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
         // The sampling of a worst case ends with the first miss, so further samples could be worse.
         let is_lower_limit = estimate.is_provisional && status == Status::Missed;
         // The samples can be enough to meet a limit, and yet too few for the value itself.
-        let is_vague = status == Status::Met && figure.unit == Unit::Time && estimate.high > 2.0 * estimate.value;
+        let is_wide = estimate.high > 2.0 * estimate.value && !estimate.is_flawless;
+        let is_vague = status == Status::Met && figure.unit == Unit::Time && is_wide;
         let evidence = match (is_lower_limit, is_vague) {
             (true, _) => format!("≥ {value}"),
             (_, true) => format!("≤ {}", format_value(figure, estimate.high)),

@@ -216,7 +216,7 @@ impl<'a> Runs<'a> {
             WRITE_P99 => self.latency(|kind| kind == RequestKind::Write, region, 99),
             DOWNTIME => self.pause(),
             STALE_READS => self.stale_share(),
-            STALE_AGE => self.unless_only_searched(worst_case(self.iter(), |run| run.figures.stale_age)),
+            STALE_AGE => self.unless_only_searched(self.worst_age(self.iter(), |run| run.figures.stale_age)),
             LOST_WRITES => self.lost_share(),
             RPO => self.recovery_point(region),
             CATCH_UP => worst_case(self.iter(), |run| run.figures.catch_up),
@@ -224,9 +224,20 @@ impl<'a> Runs<'a> {
                 let share = Estimate::share(self.link_probes().map(|run| run.figures.missed_new_links))?;
                 Some(self.profile.unless_ruled_out(share))
             }
-            TAKEDOWN => worst_case(self.link_probes(), |run| run.figures.takedown),
+            TAKEDOWN => self.worst_age(self.link_probes(), |run| run.figures.takedown),
             _ => None,
         }
+    }
+
+    /// If no read was stale, only the design's guarantee limits the age of the next.
+    fn worst_age(
+        &self,
+        runs: impl Iterator<Item = &'a Observation>,
+        of_run: impl Fn(&Observation) -> Option<Estimate>,
+    ) -> Option<Estimate> {
+        let age = worst_case(runs, of_run)?;
+        let unseen = Estimate { high: f64::INFINITY, is_flawless: true, ..age };
+        Some(if age.value > 0.0 { age } else { self.profile.unless_ruled_out(unseen) })
     }
 
     fn link_probes(&self) -> impl Iterator<Item = &'a Observation> {

@@ -174,6 +174,9 @@ pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
 pub(crate) fn condition_of_absence(card: &Scorecard) -> Option<String> {
     Some(match (describe_lasting_loss(card), &card.guarantee) {
         (_, Guarantee::Untested { faults, .. }) => format!(", {}", describe_untested(faults)),
+        _ if card.lost_writes.is_ordinary() || card.lost_writes.has(&Cause::ClockSkew) => {
+            " unless writes are lost".to_owned()
+        }
         (Some(failure), _) => format!(" unless {failure}"),
         _ if has_single_copy(card) => format!(" unless {} is lost", card.host_stop.places.join(" or ")),
         _ if card.during(&Situation::REPLACEMENT).is_some_and(|row| row.lost_writes > 0) => {

@@ -90,12 +90,8 @@ pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Resul
         return Err(CliError::usage(format!("matrix.csv has no system `{name}`; for a real server, add `--servers`")));
     }
 
-    // `leader` is both a system and a fault, and means the system.
-    let names_system = |name: &String| rows.iter().any(|row| row.system == *name);
     let mut cells = scope.cells();
-    cells.retain(|cell| {
-        arguments.only.contains(&cell.system) || arguments.only.contains(&cell.nemesis) && !names_system(&cell.nemesis)
-    });
+    cells.retain(|cell| arguments.only.contains(&cell.system) || arguments.only.contains(&cell.nemesis));
     let new_rows =
         with_bar(arguments.jobs.count(), |jobs, _| scope.measure_from(saved_arguments.seeds().start, &cells, jobs))?;
     for row in &mut rows {

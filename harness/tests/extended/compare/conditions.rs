@@ -30,7 +30,7 @@ fn a_takedown_after_a_host_loss_is_measured_with_deletes_and_only_exact_figures_
     let [takedown, seen_ms, _] = interval("during.node-loss.takedown");
     assert!(takedown.is_infinite() && seen_ms > 3000.0, "{takedown} {seen_ms}");
 
-    for figure in ["healthy.reads_served", "healthy.lost_writes", "rolling-deploy.stale_reads", "node-loss.read_p99"] {
+    for figure in ["healthy.reads_served", "healthy.takedown", "rolling-deploy.stale_reads", "node-loss.read_p99"] {
         let [_, low, high] = interval(&format!("during.{figure}"));
         assert!(low < high, "{figure}: {low}");
     }
@@ -41,6 +41,48 @@ fn a_guarantee_has_all_of_its_conditions() {
     let screen = screen_of("quorum:versions=timestamp:fsync=periodic --nodes 3 --nemeses none --seeds 0..1");
     let guarantee = screen.iter().find(|((_, label), _)| label == "Guarantee").unwrap().1;
     assert_eq!(guarantee, "linearizable if clocks agree, not under power-loss");
+}
+
+#[test]
+fn a_design_that_loses_writes_can_bring_back_a_deleted_link() {
+    let screen = screen_of("redis:fsync=everysec --nodes 1 --nemeses none --seeds 0..1");
+    for label in ["Creator gets 404", "Takedown delay"] {
+        let cell = screen.iter().find(|((_, own), _)| own == label).unwrap().1;
+        assert_eq!(cell, "none seen unless writes are lost", "{label}");
+    }
+}
+
+#[test]
+fn a_lagging_count_of_clicks_is_not_a_stale_link() {
+    let screen = screen_of("redis-ring --nodes 2 --nemeses none --seeds 0..1");
+    let cell = screen.iter().find(|((_, label), _)| label == "Stale reads").unwrap().1;
+    assert!(!cell.contains("without faults"), "{cell}");
+}
+
+/// Returns a function that looks up the value of a metric in the results of a study with one design.
+fn metrics_of(study: &str, schedule: &str) -> impl Fn(&str) -> f64 + use<> {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("faults.toml"), schedule).unwrap();
+    std::fs::write(dir.path().join("study.toml"), format!("seeds = 1\nnemeses = ['none']\n{study}")).unwrap();
+    run_expecting_exit(0, netsplit().args(["compare", "--study", "study.toml", "--out", "."]).current_dir(&dir));
+
+    let metrics = oracle::read_rows(&dir.path().join("metrics.csv"));
+    move |metric| metrics.iter().find(|row| row["metric"] == metric).unwrap()["value"].parse().unwrap()
+}
+
+#[test]
+fn requests_that_wait_at_a_frozen_node_are_no_pause_of_the_others() {
+    let study = "systems = ['quorum']\nnodes = 3\nsituations = ['faults.toml']";
+    let metric = metrics_of(study, "[[fault]]\nat = '1s'\nfor = '8s'\npause = 'n1'");
+    assert!(metric("during.faults.toml.reads_served") < 0.9);
+    assert!(metric("during.faults.toml.downtime") <= 0.0);
+}
+
+#[test]
+fn a_cache_in_its_steady_state_serves_expired_entries_while_redis_is_down() {
+    let metric = metrics_of("systems = ['redis-cache:ttl=1s']\nnodes = 2\nworkload = { rate = 20, keys = 100 }", "");
+    assert!(metric("cache_hits") < 0.6);
+    assert!(metric("during.node-loss.reads_served") > 0.95);
 }
 
 #[test]
