@@ -73,7 +73,7 @@ pub(super) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
         cell.text = format!("{}, {}", cell.text, terms::describe_pause(pause, Some(row)));
     }
     if row.lost_writes > 0 && row.situation != Situation::PowerLoss && !row.situation.is_operation() {
-        cell = TableCell::about_data(format!("{}, loses writes", cell.text), true);
+        cell = TableCell::about_data(format!("loses writes; {}", cell.text), true);
     }
     cell
 }

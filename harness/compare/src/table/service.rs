@@ -104,6 +104,8 @@ pub(crate) enum Stopped {
     /// Some reads or updates, such as those of one shard.
     Some,
     Writes,
+    /// The updates, and the reads that miss a cache.
+    WritesAndSomeReads,
     Reads,
     #[default]
     All,
@@ -115,6 +117,7 @@ impl Stopped {
         match reads.max(writes)? {
             Downtime::Recovered(_) => None,
             Downtime::PartlyUntilRestart => Some(Stopped::Some),
+            Downtime::UntilRestart if reads == Some(Downtime::PartlyUntilRestart) => Some(Stopped::WritesAndSomeReads),
             Downtime::UntilRestart if reads.is_some() && !is_down(reads) => Some(Stopped::Writes),
             Downtime::UntilRestart if writes.is_some() && !is_down(writes) => Some(Stopped::Reads),
             Downtime::UntilRestart => Some(Stopped::All),

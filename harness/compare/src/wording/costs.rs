@@ -134,6 +134,7 @@ fn describe_stop(Stop { requests, places, is_partial_elsewhere }: &Stop, kind: &
     let verb = match requests {
         Stopped::Some => return format!("fails some requests while a {kind} is down"),
         Stopped::Writes => "stops writing",
+        Stopped::WritesAndSomeReads => "stops writing and fails some reads",
         Stopped::Reads => "stops reading",
         Stopped::All => "stops",
     };

@@ -102,6 +102,7 @@ fn pause(
     let state = match requests {
         Stopped::Some => return weakness("partly down"),
         Stopped::Writes => "no writes",
+        Stopped::WritesAndSomeReads => "no writes and only some reads",
         Stopped::Reads => "no reads",
         Stopped::All => "down",
     };

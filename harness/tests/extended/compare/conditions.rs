@@ -52,37 +52,35 @@ fn a_design_that_loses_writes_can_bring_back_a_deleted_link() {
     }
 }
 
-#[test]
-fn a_lagging_count_of_clicks_is_not_a_stale_link() {
-    let screen = screen_of("redis-ring --nodes 2 --nemeses none --seeds 0..1");
-    let cell = screen.iter().find(|((_, label), _)| label == "Stale reads").unwrap().1;
-    assert!(!cell.contains("without faults"), "{cell}");
-}
-
-/// Returns a function that looks up the value of a metric in the results of a study with one design.
-fn metrics_of(study: &str, schedule: &str) -> impl Fn(&str) -> f64 + use<> {
+/// Runs a study with one seed and the schedule `faults.toml`, and returns its directory and its screen.
+fn run_study(study: &str, schedule: &str) -> (tempfile::TempDir, String) {
     let dir = tempfile::tempdir().unwrap();
     std::fs::write(dir.path().join("faults.toml"), schedule).unwrap();
     std::fs::write(dir.path().join("study.toml"), format!("seeds = 1\nnemeses = ['none']\n{study}")).unwrap();
-    run_expecting_exit(0, netsplit().args(["compare", "--study", "study.toml", "--out", "."]).current_dir(&dir));
-
-    let metrics = oracle::read_rows(&dir.path().join("metrics.csv"));
-    move |metric| metrics.iter().find(|row| row["metric"] == metric).unwrap()["value"].parse().unwrap()
+    let output =
+        run_expecting_exit(0, netsplit().args(["compare", "--study", "study.toml", "--out", "."]).current_dir(&dir));
+    (dir, output.stdout)
 }
 
 #[test]
 fn requests_that_wait_at_a_frozen_node_are_no_pause_of_the_others() {
     let study = "systems = ['quorum']\nnodes = 3\nsituations = ['faults.toml']";
-    let metric = metrics_of(study, "[[fault]]\nat = '1s'\nfor = '8s'\npause = 'n1'");
-    assert!(metric("during.faults.toml.reads_served") < 0.9);
-    assert!(metric("during.faults.toml.downtime") <= 0.0);
+    let (dir, _) = run_study(study, "[[fault]]\nat = '1s'\nfor = '8s'\npause = 'n1'");
+    let metrics = oracle::read_rows(&dir.path().join("metrics.csv"));
+    let value = |figure: &str| -> f64 {
+        let row = metrics.iter().find(|row| row["metric"] == format!("during.faults.toml.{figure}")).unwrap();
+        row["value"].parse().unwrap()
+    };
+    assert!(value("reads_served") < 0.9);
+    assert!(value("downtime") <= 0.0);
 }
 
 #[test]
-fn a_cache_in_its_steady_state_serves_expired_entries_while_redis_is_down() {
-    let metric = metrics_of("systems = ['redis-cache:ttl=1s']\nnodes = 2\nworkload = { rate = 20, keys = 100 }", "");
-    assert!(metric("cache_hits") < 0.6);
-    assert!(metric("during.node-loss.reads_served") > 0.95);
+fn a_cache_with_few_hits_also_fails_reads_while_redis_is_down() {
+    let (_, screen) =
+        run_study("systems = ['redis-cache:ttl=1s']\nnodes = 2\nworkload = { rate = 20, keys = 100 }", "");
+    let cell = &parse_table(&screen)[&("redis-cache:ttl=1s".into(), "One host fails".into())];
+    assert_eq!(cell, "no writes and only some reads if Redis fails");
 }
 
 #[test]

@@ -104,11 +104,19 @@ impl Cache {
         }
     }
 
-    /// Gives a link's entry this age. An entry without an age has expired, and is served only if Redis is unreachable.
+    /// Gives a link's entry this age. An entry without an age has expired long ago, and is evicted.
     fn set_age(&self, code: &str, age: Option<Duration>) {
-        if let Some(cached) = self.entries().get_mut(code) {
-            cached.validated_at = age.map(|_| Instant::now());
-            cached.skipped_age = age.unwrap_or_default();
+        let mut entries = self.entries();
+        match (entries.get_mut(code), age) {
+            (Some(cached), Some(age)) => {
+                cached.validated_at = Some(Instant::now());
+                cached.skipped_age = age;
+            }
+            (Some(_), None) => {
+                entries.remove(code);
+                self.state_log.record_value(code, None);
+            }
+            (None, _) => {}
         }
     }
 
