@@ -327,7 +327,10 @@ fn the_table_shows_an_outage_of_one_shard_and_calls_no_lagging_count_a_stale_lin
     let screen = screen_of("redis redis-ring --nodes 3 --nemeses none --seeds 0..1");
     let row = |label: &str| ["redis", "redis-ring"].map(|system| &*screen[&(system.into(), label.into())]);
     assert_eq!(row("Up in a partition"), ["Redis's side", "reads: Redis's side, writes: some requests"]);
-    assert_eq!(row("One host fails"), ["down if Redis fails", "no writes if Redis fails, else partly"]);
+    assert_eq!(
+        row("One host fails"),
+        ["down if Redis fails", "no writes and only some reads if Redis fails, else partly"]
+    );
     assert!(row("Stale reads")[1].starts_with("by partition"), "{screen:?}");
 }
 
