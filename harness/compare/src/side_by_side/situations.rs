@@ -68,12 +68,13 @@ fn add_rows(summary: &mut Summary, cards: &[&Scorecard], to_cell: fn(&Scorecard,
 
 pub(super) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
     let mut cell = terms::outcome(card, row);
+    if row.lost_writes > 0 && row.situation != Situation::PowerLoss && !row.situation.is_operation() {
+        cell = TableCell::about_data(format!("{}, loses writes", cell.text), true);
+    }
+
     let pause = row.estimate(&DOWNTIME, None).filter(|pause| pause.value > 0.0 && pause.value.is_finite());
     if let Some(pause) = pause.filter(|_| !row.situation.is_loss_of_hosts()) {
         cell.text = format!("{}, {}", cell.text, terms::describe_pause(pause, Some(row)));
-    }
-    if row.lost_writes > 0 && row.situation != Situation::PowerLoss && !row.situation.is_operation() {
-        cell = TableCell::about_data(format!("loses writes; {}", cell.text), true);
     }
     cell
 }
