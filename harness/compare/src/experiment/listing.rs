@@ -227,9 +227,9 @@ impl Experiment {
         }
 
         let has_cache = !system.cache_lifetime().is_zero();
-        let is_wanted = has_cache || may_be_stale && self.settings.is_detailed;
+        let is_wanted = self.settings.is_detailed && (may_be_stale || self.settings.names(&Situation::NodeLoss));
         let can_delete = system.system.offers.contains(&Offer::Delete);
-        if can_delete && (is_wanted || self.settings.names(&Situation::NodeLoss)) {
+        if can_delete && (has_cache || is_wanted) {
             let after_loss = |host| Probe::Links { situation: Situation::NodeLoss, hosts: vec![host] };
             probes.extend(fallible_hosts(&self.sample).into_iter().map(after_loss));
         }

@@ -54,9 +54,10 @@ fn a_design_that_loses_writes_can_bring_back_a_deleted_link() {
 
 /// Runs a study with one seed and the schedule `faults.toml`, and returns its directory and its screen.
 fn run_study(study: &str, schedule: &str) -> (tempfile::TempDir, String) {
-    let dir = tempfile::tempdir().unwrap();
-    std::fs::write(dir.path().join("faults.toml"), schedule).unwrap();
-    std::fs::write(dir.path().join("study.toml"), format!("seeds = 1\nnemeses = ['none']\n{study}")).unwrap();
+    let dir = tempfile::tempdir().expect("the temporary directory is writable");
+    std::fs::write(dir.path().join("faults.toml"), schedule).expect("the temporary directory is writable");
+    std::fs::write(dir.path().join("study.toml"), format!("seeds = 1\nnemeses = ['none']\n{study}"))
+        .expect("the temporary directory is writable");
     let output =
         run_expecting_exit(0, netsplit().args(["compare", "--study", "study.toml", "--out", "."]).current_dir(&dir));
     (dir, output.stdout)
