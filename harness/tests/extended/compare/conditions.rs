@@ -77,7 +77,7 @@ fn requests_that_wait_at_a_frozen_node_are_no_pause_of_the_others() {
 }
 
 #[test]
-fn a_cache_with_few_hits_also_fails_reads_while_redis_is_down() {
+fn a_cache_with_a_low_hit_rate_also_fails_reads_while_redis_is_down() {
     let (_, screen) =
         run_study("systems = ['redis-cache:ttl=1s']\nnodes = 2\nworkload = { rate = 20, keys = 100 }", "");
     let cell = &parse_table(&screen)[&("redis-cache:ttl=1s".into(), "One host fails".into())];
